@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects. The exception is a
- * target on the client's own host, in NAT mode without hairpin. Its replies would bypass the data path, so the flow
- * gets another target.
+ * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects. But in NAT mode
+ * without hairpin NAT, a target with the client's own address is replaced by another target, because its replies to the
+ * client would bypass the data path.
  */
 #ifndef WEIR_ASSIGN_TARGET_H
 #define WEIR_ASSIGN_TARGET_H
@@ -11,13 +11,13 @@
 #include "unconfirmed.h"
 
 /*
- * How many Maglev slots are searched for an alternative to the selected target. An alternative that owns 10 % of all
- * slots is nearly always found. An alternative that owns 1 % is found in 7 of 10 cases.
+ * When the selected target cannot serve a client, this many Maglev slots are searched for another target. The search
+ * nearly always finds a target that owns 10 % of the slots, and finds one that owns 1 % in 7 of 10 cases.
  */
 #define OTHER_SLOTS 128
 /*
- * How many of the group's targets are tried if the Maglev slots have no usable alternative. This number is enough: only
- * targets on the client's own host are unusable, and no host has this many targets in one group.
+ * When the selected target is on the client's own host, and the next Maglev slots offer no alternative, this many
+ * members of the target group are tried. That is enough, because no host has this many targets in one group.
  */
 #define OTHER_MEMBERS 16
 
@@ -41,8 +41,8 @@ __noinline int nth_other_target(struct choice *choice, __u32 n)
 }
 
 /*
- * Whether the target can answer this client. The function is global, so the verifier checks it only once instead of
- * once per iteration of the caller's loop.
+ * Whether the target can serve this client. Without source NAT, a target on the client's own host cannot. The function
+ * is global, so the verifier checks it only once instead of once per iteration of the caller's loop.
  */
 __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 {

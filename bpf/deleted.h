@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() for deleted flows. A flow is deleted when an operator, :on-unhealthy :reset or :on-idle :reset
- * ends its TCP connection.
+ * Handles the packets of deleted flows, as part of the main packet function balance(). A flow is deleted when Weir
+ * aborts its TCP connection: on an operator's request, or because of :on-unhealthy :reset or :on-idle :reset.
  *
  * Both endpoints must be sent an RST. An RST needs exact sequence numbers, which the flow record does not store. But
  * any segment of the connection contains the sequence numbers of both directions. To make the endpoints send a segment,
@@ -18,19 +18,18 @@
 #include "output/next_hop.h"
 
 /*
- * How long a target's packets still match a deleted flow. Weir sends the target keepalive probes and turns its answers
- * into RSTs, so this time must cover all those probes. Later packets may belong to an untracked connection that the
- * client has opened directly to the target.
+ * How long packets from a target still count as belonging to a deleted flow. This must cover all the keepalive probes
+ * that Weir sends to the target, because Weir turns the answers into RSTs. Later packets may belong to a new connection
+ * that the client has opened directly to the target.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a target's packet must pass unchanged although it matches a deleted flow. Normally the packet is answered
- * with an RST.
+ * Whether a target's packet that matches a deleted flow must pass unchanged, instead of being answered with an RST.
  *
- * At TC egress, most matching packets pass unchanged, for two reasons. First, the egress hook cannot answer packets.
- * Second, the packet may come from a server on this host and belong to a new connection. That happens if another node
- * has forwarded a new connection with the same client address and port to that server.
+ * At TC egress, most such packets pass unchanged, for two reasons. First, the egress hook cannot answer packets.
+ * Second, the packet may belong to a new connection: another node may have forwarded a connection with the same client
+ * address and port to a server on this host.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -93,8 +92,8 @@ __noinline enum step track_deleted(hook_context *context, struct scratch *scratc
 	if (hook_is_egress(&scratch->packet))
 		return STEP_TRANSLATE;
 	/*
-	 * Look up the next hop instead of using the one cached for the flow's target index. That index may now belong
-	 * to another target.
+	 * Do not use the next hop that is cached per target index: the deleted flow's index may have been reused for
+	 * another target.
 	 */
 	hop_lookup(context, scratch);
 	hop_leave_room(context, scratch);

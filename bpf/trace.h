@@ -51,8 +51,8 @@ static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
 }
 
 /*
- * Copies the record of a deleted flow to scratch->entry, if the packet is one that deleted.h turns into RSTs. Unlike
- * find_deleted(), this function does not change the flow.
+ * If the packet is a TCP segment of a deleted flow, other than a SYN, copies the flow's record to scratch->entry.
+ * Unlike find_deleted(), this function does not change the flow.
  */
 static __always_inline bool trace_peek_deleted(struct scratch *scratch, enum direction direction)
 {
@@ -118,9 +118,8 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 }
 
 /*
- * Whether the traced connection matches the trace filter. A new connection gets its target only when the data path
- * handles its first packet. Until then (is_handled is false), a connection without a target matches whichever target
- * the filter names.
+ * Whether the traced connection matches the trace filter. While is_handled is false, the data path has not processed
+ * the packet yet, so a new connection has no target. Such a connection passes the filter's condition on the target.
  */
 __noinline bool trace_matches(bool is_handled)
 {
@@ -143,9 +142,9 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Checks whether the counter of this verdict reason has changed since the last call, and if so stores the reason in the
- * trace. Comparing the counters before and after a packet reveals that packet's reason. This way, the code that counts
- * reasons needs no tracing logic, which would slow down untraced packets.
+ * Checks whether the packet counter for "reason" has changed since the last call. If so, stores the reason in the
+ * trace. The tracer samples all counters before and after a packet, so the counter that changed shows the reason for
+ * the packet's verdict. This keeps tracing logic out of the counting code, where it would slow down untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {
@@ -223,7 +222,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	    !trace_identify(scratch, hook == TRACE_EGRESS) || !trace_matches(false))
 		return false;
 	tracing->trace.length_in = 0;
-	/* If the rate limit is reached, only count the packet, and do not copy it. */
+	/* If the limit of traces per second is reached, the packet is counted but not copied. */
 	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND, settings))
 		return tracing->is_active = true;
 	trace_sample_reasons();
@@ -245,7 +244,7 @@ __noinline int trace_end(hook_context *context, struct scratch *scratch, enum tr
 		return 0;
 	tracing->is_active = false;
 	trace = &tracing->trace;
-	if (scratch->entry.flow.state == FLOW_PER_DATAGRAM) { /* only the pipeline knows this datagram's target */
+	if (scratch->entry.flow.state == FLOW_PER_DATAGRAM) { /* use the target just chosen for this datagram */
 		ends_from_entry(&trace->ends, &scratch->entry, flow_proxy(&scratch->entry.flow));
 	} else if (trace->direction == DIRECTION_FORWARD) {
 		/* Look the flow up again, because the packet may have opened it or changed its target. */
@@ -271,7 +270,7 @@ __noinline int trace_end(hook_context *context, struct scratch *scratch, enum tr
 }
 
 #ifndef HOOK_XDP
-/* Ends the trace of a packet at TC, if there is one, and returns its verdict. */
+/* Completes the packet's trace at the TC hook if tracing is on. Returns "verdict" unchanged. */
 static __always_inline int traced(hook_context *context, struct scratch *scratch, int verdict)
 {
 	if (is_tracing())

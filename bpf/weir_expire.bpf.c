@@ -20,9 +20,9 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow's client address may be forged. Such flows expire first when the table fills up. UDP and DSR (direct
- * server return) cannot verify the address. However, a TCP connection in DSR counts as real once it has been active for
- * LASTING_SECONDS.
+ * Whether a flow's client address may be forged. Such flows expire first when the table fills up. Weir cannot verify
+ * the address for UDP or with direct server return (DSR). However, it trusts the address of a TCP connection with DSR
+ * that has been active for LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -31,11 +31,11 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed.
+ * Whether the flow table is so full that this flow must be removed as soon as its idle timeout has passed.
  *
- * If the flow's client address may be forged, that is the case once the table is half full. Other flows are kept
- * longer, so that a flood displaces them last. For them, the table counts as full once the total reaches the high
- * watermark, or once the flows that are neither UDP nor DSR fill half of the table.
+ * The threshold depends on the flow. A flow whose client address may be forged is removed if the table is half full.
+ * Other flows are kept longer, so that a flood displaces them last. They are removed if the table has reached its high
+ * watermark, or if half of the table is filled even without counting UDP and direct server return flows.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -47,9 +47,9 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the table is so full that a client's RST is trusted, and expires its flow early. UDP and DSR flows are not
- * counted, because forged packets can create them. If they were counted, an attacker could fill the table and then end
- * real connections with forged RSTs.
+ * Whether the table is so full that a client's RST, which may be forged, makes its flow expire early. UDP and direct
+ * server return flows do not count towards this threshold, because forged packets can create them. Otherwise an
+ * attacker could fill the table with such flows, and then end real connections with forged RSTs.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -57,12 +57,12 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long the record of an idle flow is kept. While the table has room, this is the long time that RFC 5382
- * and RFC 4787 require, because a target may answer after the configured timeout. If the table is filling up, it is the
- * configured timeout.
+ * Returns how long the record of an idle flow is kept. While the table has room, records outlive the configured idle
+ * timeout, as RFC 5382 and RFC 4787 require, because a target may still answer. If the table is filling up, the
+ * configured idle timeout applies.
  *
- * A client's RST may be forged, so it normally shortens the time only to the configured timeout. If the table is above
- * its high watermark, the RST is trusted, and the short timeout for closing flows applies.
+ * After a client's RST, which may be forged, the record is still kept for the configured idle timeout. Only if the
+ * table is above its high watermark is the RST trusted, so that the short timeout for closing flows applies.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -72,12 +72,12 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (is_open(flow, word) && resets_when_idle(flow, settings))
-		return ~0u; /* keep the record for :on-idle :reset, which is due a second after the timeout */
+		return ~0u; /* keep the record: :on-idle :reset needs it to send RSTs a second after the timeout */
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * UDP and DSR flows together may fill half of the table. Once they fill a quarter, expire a DSR flow early if
-	 * its client has sent a FIN.
+	 * With direct server return (DSR), Weir sees only the client's FIN. Expire such a flow early if UDP and DSR
+	 * flows fill a quarter of the table, which is half of the space that they may use.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -87,8 +87,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 }
 
 /*
- * Returns how long a flow may be idle before it moves to FLOW_SILENT, the state of a timed-out flow whose record is
- * kept. A client's RST shortens this time. A forged RST does no harm, because a flow in FLOW_SILENT still forwards
+ * Returns how long a flow may be idle before it moves to the state FLOW_SILENT (timed out, but still in the table). A
+ * client's RST shortens this time. That is safe even if the RST is forged, because a flow in FLOW_SILENT still forwards
  * packets.
  */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
@@ -100,9 +100,9 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether a half-open flow is reported as a failed handshake when it times out. ANSWERED_UNPROVEN means that a reply
- * did arrive, but on an unexpected interface, so such a flow is not reported. Direct server return (DSR) sets that flag
- * on every flow, so the flag is ignored for DSR flows.
+ * Whether to report a failed handshake when a half-open flow times out. There is no report if the target did reply, but
+ * on an unexpected interface (ANSWERED_UNPROVEN). That exception does not apply to direct server return (DSR), because
+ * every DSR flow has ANSWERED_UNPROVEN set.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -182,8 +182,8 @@ __noinline int flow_examine(__u32 id)
 	protocol = flow->protocol;
 	/*
 	 * Read the state first and flow->seen second, because track_close() writes them in the opposite order. Read
-	 * flow->seen only once: record_free() compares it with this value, and keeps the record if a packet has updated
-	 * it since.
+	 * flow->seen only once: record_free() keeps the record if flow->seen no longer has the value read here, which
+	 * means that a packet has arrived since.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
@@ -207,7 +207,7 @@ __noinline int flow_examine(__u32 id)
 		else if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
-			/* The flow is active. Undo a move to FLOW_SILENT (timed out) that raced with a packet. */
+			/* The flow is active. Revive it if it was marked as timed out just as a packet arrived. */
 			flow_change(id, word, ON_ACTIVE, 0);
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
@@ -220,9 +220,9 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe if one is due, and returns whether it asked. If "mark" is set and the
- * flow has been idle for a second, first schedules probes for it. A flow that was deleted is probed until its endpoints
- * answer or the retry limit is reached.
+ * Asks user space to send a TCP keepalive probe for the flow if one is due. Returns whether it asked. With "mark", this
+ * function first schedules probes for the flow, if the flow has been idle for a second. A deleted flow is probed until
+ * its endpoints answer or the retry limit is reached.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -280,8 +280,9 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age, so that it cannot wrap around. Another CPU may have set flow->created after "now"
-		 * was read. That negative age would look huge, so one second is added to both sides of the comparison.
+		 * Cap the flow's age, so that it cannot wrap around. The age is slightly negative if another CPU
+		 * created the flow after "now" was read. Adding one second to both sides keeps such an age from
+		 * overflowing to a huge unsigned value.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))
@@ -328,9 +329,9 @@ static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 }
 
 /*
- * Starts the expiry timer, and returns 0 or an errno. User space runs this program once after each load, so that the
- * timer calls the new version of the code. It can fail if the timer's memory cannot be allocated without blocking, or
- * if the timer is firing on another CPU.
+ * Starts the expiry timer, and returns 0 or an errno. User space runs this program after each load, so that the timer
+ * calls the newly loaded code. The start can fail if the timer's memory cannot be allocated without blocking, or if the
+ * timer is firing on another CPU.
  */
 SEC("tc")
 int weir_expire(struct __sk_buff *context)

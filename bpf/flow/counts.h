@@ -26,9 +26,9 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 }
 
 /*
- * Adds the arguments to the connection counts of a flow's target, both per proxy and in total. Even per-CPU counters
- * need atomic additions: user space can run a BPF program that calls this function, and a packet can interrupt that
- * program on the same CPU.
+ * Updates the connection counts of a flow's target, both per proxy and in total. The counters are per CPU, but the
+ * additions must still be atomic. The reason is that this function also runs in BPF programs that user space invokes,
+ * and a packet can interrupt those on the same CPU.
  */
 __noinline int count_connections(const struct flow *flow, __u64 opened, __s64 active, __s64 open, __s64 ports)
 {
@@ -95,9 +95,9 @@ __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direct
 }
 
 /*
- * Counts a packet for its target and its proxy. Most targets serve only one or two proxies, so struct target_counters
- * has two slots that each hold one proxy's counters. A proxy with a slot needs no hash map lookup. It keeps the slot
- * until the target's index is reused for another target.
+ * Counts a packet for its target and its proxy. Per-proxy counters normally need a hash map lookup. But most targets
+ * serve only one or two proxies, so struct target_counters has two inline slots for per-proxy counters. A proxy keeps
+ * its slot until the target's index is reused for another target.
  */
 static __always_inline void count_traffic(struct target_counters *counters, __u32 proxy, __u32 target,
 					  enum direction direction, __u32 bytes)
@@ -112,14 +112,14 @@ static __always_inline void count_traffic(struct target_counters *counters, __u3
 		count_traffic_without_slot(proxy, target, direction, bytes);
 }
 
-/* The slow path of count_handshake(). It works like count_traffic_without_slot(). */
+/* The slow path of count_handshake(), for a proxy that has no slot in struct target_counters yet. */
 __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum handshake_event event)
 {
 	struct target_counters *counters = counters_of(target);
 	struct connection_counts *counts;
 	__u64 index = event;
 
-	barrier_var(index); /* makes the compiler check the same register that it uses as the index */
+	barrier_var(index); /* keeps the bounds check and the array access on one register, for the verifier */
 	if (index >= HANDSHAKE_EVENTS)
 		return 0;
 #pragma unroll
@@ -136,8 +136,9 @@ __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum hand
 }
 
 /*
- * Counts an event for a target, and for the proxy's circuit breaker. The circuit breaker needs its own counts, because
- * two proxies can reach different services through one target: a target without a port keeps the client's port.
+ * Counts a handshake event twice: for the target, and for the pair of proxy and target. Circuit breakers use the counts
+ * of the pair, because two proxies can reach different services on one target. That happens if the target has no
+ * configured port, so that each connection keeps its destination port.
  */
 static __always_inline void count_handshake(struct target_counters *counters, __u32 proxy, __u32 target,
 					    enum handshake_event event)

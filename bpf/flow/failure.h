@@ -30,8 +30,8 @@ static __always_inline bool budget_has_room(__u32 number, __u32 most, const stru
 }
 
 /*
- * Counts a report against the per-second limit, or returns false if the limit is reached. Racing CPUs may exceed the
- * limit slightly.
+ * Counts one event against a limit of "most" events per second. Returns false if the limit is reached. Racing CPUs may
+ * exceed the limit slightly.
  */
 static __always_inline bool budget_take(__u32 number, __u32 most, const struct settings *settings)
 {
@@ -64,8 +64,8 @@ static __always_inline void ends_from_entry(struct flow_ends *ends, const struct
 }
 
 /*
- * Whether a failure of this connection attempt was counted recently. A flood can evict entries from the cache of recent
- * failures, but the only effect is that a failure is counted twice.
+ * Whether this connection attempt was recently counted as failed. If a flood evicts the attempt from the cache of
+ * recent failures, the only harm is that its failure is counted twice.
  */
 static __always_inline bool is_repeated_failure(const struct flow_entry *entry, __u32 attempt,
 						const struct settings *settings)
@@ -124,7 +124,7 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	return 0;
 }
 
-/* Reports that the connection attempt of a half-open flow to its target has failed. */
+/* Reports that a half-open flow failed to connect to its target. */
 static __always_inline void report_failed_flow(struct flow_entry *entry, enum failure_kind kind, enum reason reason)
 {
 	report_failure(entry, flow_proxy(&entry->flow), kind, reason, entry->flow.created + entry->flow.target);

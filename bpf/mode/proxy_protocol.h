@@ -73,8 +73,9 @@ static __always_inline __u32 header_shift_packet(hook_context *context, const st
 }
 
 /*
- * Restores the client's sequence number in an ICMP error about its SYN, because the client would ignore the error
- * otherwise. Returns the checksum delta.
+ * Restores the original sequence number in an ICMP error that quotes the client's SYN. Weir had lowered the number to
+ * make room for the PROXY header, and the client would ignore an error with the wrong number. Returns the checksum
+ * delta.
  */
 static __always_inline __u32 header_shift_quote(hook_context *context, const struct quote *quote,
 						const struct rewrite *rewrite)

@@ -20,15 +20,16 @@
 #include "select/listener.h"
 
 /*
- * How many ports a search tries. A SYN can safely reuse a port in TIME-WAIT only if its sequence number is ahead of the
- * previous connection's. That is true for fewer than half of these ports, so many tries may be needed.
+ * How many source ports are tried for a new flow. Many tries may be needed if most ports are in TIME-WAIT at the
+ * target. A SYN can safely reuse such a port only if its sequence number is ahead of the previous connection's, which
+ * holds for fewer than half of them.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, a recently used port is accepted */
 #define FLOOD_SAMPLE 16 /* a search assumes a SYN flood once it has found this many half-open flows */
-#define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* consecutive tries with one source address */
+#define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* tries before the next source address is used */
 #define RESERVE_TRIES 4
-/* For this long, a half-open flow's port cannot be taken by a SYN whose source address may be forged. */
+/* For this long, a half-open flow keeps its source port even if a SYN from an unverified address needs a port. */
 #define HANDSHAKE_SECONDS 2
 
 /* The result of a port search if the client must first prove that its address is real (see flow/syn_challenge.h). */
@@ -40,7 +41,7 @@
 /* The side effects of giving a source port to a new flow, from the most harmless to the worst. */
 enum port_cost {
 	PORT_FRESH,
-	PORT_CLOSED, /* a closed connection still holds the port, and its flow is removed before its timeout */
+	PORT_CLOSED, /* a closed connection still holds the port; that connection's flow is removed early */
 	/* The target has the port in TIME-WAIT. The SYN's TCP timestamp is removed, so that the target accepts it. */
 	PORT_TIME_WAIT,
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
@@ -51,8 +52,8 @@ enum port_cost {
 };
 
 /*
- * Records that the target has a flow's source port in TIME-WAIT. Also stores the high bits of the flow's last sequence
- * number.
+ * Records that the flow's target now holds the flow's source port in TIME-WAIT. Stores the high bits of the flow's last
+ * sequence number, which determine whether a new SYN can reuse the port.
  */
 __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 {
@@ -73,9 +74,10 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a port for a SYN with this sequence number. For a port in TIME-WAIT, the slot stores the
- * high bits of the previous connection's sequence number. The SYN's high bits must be at least 2 higher. This margin is
- * needed because the previous client may have sent more data after the bits were stored.
+ * Returns the cost of giving a source port, which the target may still hold in TIME-WAIT, to a new SYN. The target
+ * accepts the SYN if its sequence number is above the previous connection's, whose high bits are stored in the slot.
+ * The SYN's high bits must be at least 2 higher, because the previous client may have sent more data after they were
+ * stored.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -98,8 +100,8 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 	case FLOW_SILENT:
 		return PORT_SILENT;
 	/*
-	 * FLOW_RESET means that the client sent an RST, which may be forged. So the port stays busy until the flow has
-	 * been idle for 2 s. If the connection is still alive, its next packets clear FLOW_RESET.
+	 * If the client has sent an RST (FLOW_RESET), the port still stays busy until the flow has been idle for 2 s.
+	 * The RST may be forged, and in that case the connection's next packets clear FLOW_RESET.
 	 */
 	case FLOW_ESTABLISHED:
 		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
@@ -113,10 +115,9 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether the flow's translated source port conflicts with a listener. The target's replies to that port would then be
- * mistaken for packets from clients. The caller has already checked that some listener uses the port. If that listener
- * may have a port range, the port conflicts only if the flow's translated source address is the listener's VIP.
- * Otherwise the port always conflicts.
+ * Whether the flow's source NAT port conflicts with a listener, so that the target's replies would be mistaken for
+ * packets from clients. Call this only for a port that some listener uses. A port that may belong to a listener's port
+ * range conflicts only if the source NAT address is that listener's VIP. Any other port always conflicts.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -143,8 +144,9 @@ static __always_inline __u32 random_source_port(const struct settings *settings)
 }
 
 /*
- * Returns the index of the source address to use for this attempt, if the listener has :source-addresses. A client
- * keeps the same address while that address has free ports.
+ * Returns the index of the source NAT address to try, from the listener's :source-addresses. "try" is the number of
+ * ports tried so far. The index depends on the client's address, so a client keeps its source NAT address while that
+ * address has free ports.
  */
 static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
 {
@@ -201,9 +203,9 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Chooses between two results of a port search: the port with the lowest cost, and the port of the oldest half-open
- * flow. During a SYN flood, the half-open flow is probably forged. Its port is then taken, so that idle real
- * connections keep theirs. Without a flood, a recent handshake loses its port only as a last resort.
+ * Chooses between two candidate source ports: the port with the lowest cost, and the port of the oldest half-open flow.
+ * During a SYN flood, the half-open flow is probably forged. So its port is taken, and idle real connections keep their
+ * ports. Without a flood, a recent handshake loses its port only as a last resort.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -217,12 +219,11 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a source port by ending the flow that holds it. That flow (the holder) is ended only if its enum port_cost does
- * not exceed the parameter "most".
+ * Frees a source port by ending the flow that holds it, unless the cost of doing so (enum port_cost) exceeds "most".
  *
- * "id" is NO_FLOW when the port is for a new connection. Otherwise, "id" identifies the flow that needs the port, which
- * was copied from a peer or during an upgrade. A copied flow cannot change its port, so it also evicts any holder that
- * is not established, whatever the cost. Nothing happens if the copied flow is itself the holder.
+ * If the port is for a new connection, "id" is NO_FLOW. Otherwise "id" is an imported flow, which comes from a peer or
+ * from the data path before an upgrade. An imported flow cannot change its port, so it ignores the cost limit for any
+ * holder that is not established. It never evicts itself.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -239,9 +240,9 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's translated source address equals its VIP. flow.source can encode such an address in two ways: as
- * SOURCE_VIP, or as an index into the map "sources". Lookups compare the encoded value, and peers use SOURCE_VIP. So
- * the caller must also use SOURCE_VIP if this function returns true.
+ * Whether the flow's source NAT address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peers
+ * do, and not to an index into the map "sources". Both values would mean the same address, but lookups compare
+ * flow.source itself, so they would not match.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -263,9 +264,9 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Combines the flow's target and the current jiffy into one value. A port search stores this value when it detects a
- * SYN flood. For the rest of that jiffy, SYNs to that target from unverified addresses skip the search and get
- * NEEDS_PROOF at once.
+ * Returns a value that means "this flow's target is under a SYN flood in the current jiffy". The search for a free
+ * source port stores this value when it detects a flood. While the stored value matches, a SYN from an unverified
+ * address skips the search, and its client must first prove that the address is real (NEEDS_PROOF).
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -273,8 +274,9 @@ static __always_inline __u32 flood_mark(const struct flow *flow)
 }
 
 /*
- * Searches once for the best source address and port for the flow in scratch->entry, and reserves it. Returns the
- * slot's position, or NO_SLOT or NEEDS_PROOF on failure.
+ * Makes one attempt to find and reserve the best source NAT address and port for the flow in scratch->entry. Returns
+ * the position of the reserved slot in the port index. Returns NO_SLOT if no port could be reserved, or NEEDS_PROOF if
+ * the client must first prove that its address is not forged.
  */
 __noinline int port_choose(struct scratch *scratch)
 {
@@ -330,8 +332,9 @@ __noinline bool port_is_available(struct scratch *scratch)
 }
 
 /*
- * Reserves a source address and port for a new flow, whose SYN has this sequence number. Returns the slot's position,
- * to be passed to port_publish(), or NO_SLOT or NEEDS_PROOF on failure.
+ * Reserves a source NAT address and port for a new flow. "sequence" is the sequence number of the flow's SYN. Returns
+ * the position of the reserved slot in the port index, which the caller passes to port_publish(). Returns NO_SLOT if no
+ * port could be reserved, or NEEDS_PROOF if the client must first prove that its address is not forged.
  */
 static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence, const struct settings *settings)
 {
@@ -350,8 +353,9 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 }
 
 /*
- * Reserves the source port of a flow that was copied from a peer or during an upgrade. Returns false if another flow
- * holds the port and cannot be evicted. Also returns false if no slot of the port index could be reserved.
+ * Reserves the source port of an imported flow, which comes from a peer or from the data path before an upgrade.
+ * Returns false if another flow holds the port and cannot be evicted, or if no slot of the port index could be
+ * reserved.
  */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {

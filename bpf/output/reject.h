@@ -2,8 +2,8 @@
 /*
  * Answers a refused client immediately: with an RST for TCP, with "port unreachable" for UDP, or with "packet too big"
  * or "time exceeded" as a router would. select/rejection.h decides which clients get an answer. The answer is built in
- * a per-CPU buffer and then replaces the packet, which is sent back to the interface and the MAC that it came from. XDP
- * leaves such packets to TC.
+ * a per-CPU buffer, replaces the client's packet, and goes back through the same interface to the sender's MAC. Only TC
+ * sends answers; XDP passes refused packets on to TC.
  */
 #ifndef WEIR_OUTPUT_REJECT_H
 #define WEIR_OUTPUT_REJECT_H
@@ -52,9 +52,9 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
 }
 
 /*
- * Returns the length unchanged, but in a form whose bounds the verifier knows. Before Linux 6.3, the verifier forgets
- * the bounds from a comparison when a register is copied. It does track bounds through a mask and an addition, so this
- * function uses those. The length must be at least the size of an IPv4 header.
+ * Returns "length" unchanged, but in a form whose bounds the verifier knows. A comparison is not enough: before Linux
+ * 6.3, the verifier forgets bounds from a comparison when a register is copied. It does keep bounds that come from a
+ * mask and an addition. "length" must be at least the size of an IPv4 header.
  */
 static __always_inline __u32 answer_bound(__u32 length)
 {
@@ -70,7 +70,7 @@ static __always_inline __u32 answer_header_length(const struct packet *packet)
 	return packet->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 }
 
-/* Writes the IP header of an RST or ICMP error to the packet's sender. "length" is the length of the IP payload. */
+/* Writes the IP header of an RST or ICMP error that answers "packet". "length" is the length of the IP payload. */
 static __always_inline void answer_ip_header(struct answer *answer, const struct packet *packet, __u8 protocol,
 					     __u32 length)
 {
@@ -120,7 +120,7 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 
 		if (part > CHECKSUM_PART)
 			part = CHECKSUM_PART;
-		barrier_var(part); /* makes the compiler keep the following mask, which old verifiers need */
+		barrier_var(part); /* stops the compiler from dropping the mask below, which old verifiers need */
 		part &= 511;
 		sum += bpf_csum_diff(NULL, 0, (__be32 *)(answer->packet + answer_header_length(packet) + at), part, 0);
 	}
@@ -128,8 +128,8 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 }
 
 /*
- * Builds the RST for a packet (RFC 9293 section 3.10.7.1) or, with REASON_SYN_CHALLENGED, the ACK that challenges a
- * SYN. Returns the answer's length, or 0 on failure.
+ * Builds the RST that answers a packet (RFC 9293 section 3.10.7.1). With REASON_SYN_CHALLENGED, builds an ACK instead,
+ * which tests whether a SYN's source address is real. Returns the answer's length, or 0 on failure.
  */
 __noinline int answer_tcp(hook_context *context, struct packet *packet, enum reason reason)
 {
@@ -168,8 +168,8 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet, enum rea
 }
 
 /*
- * Builds an ICMP error that quotes as much of the packet as is allowed. Depending on the reason, the error is "packet
- * too big" with this MTU, "time exceeded" or "port unreachable". Returns the error's length, or 0 if none is to be
+ * Builds an ICMP error that quotes as much of the packet as is allowed. "reason" selects the type: "packet too big"
+ * (reporting "mtu"), "time exceeded" or "port unreachable". Returns the error's length, or 0 if no error should be
  * sent.
  */
 __noinline int answer_icmp(hook_context *context, struct packet *packet, enum reason reason, __u32 mtu)
@@ -219,9 +219,9 @@ struct answer_tag {
 };
 
 /*
- * Pops the outermost VLAN tag if the frame's data still contains a tag. The BPF helpers that resize a packet need the
- * IP header right after the Ethernet header. The kernel keeps the outermost tag in the socket buffer's metadata, so
- * each pop moves the next tag from the frame's data to the metadata.
+ * Pops the outermost VLAN tag if there is still a tag in the frame's data. The BPF helpers that resize a packet need
+ * the IP header right after the Ethernet header, so only the one tag in the socket buffer's metadata may remain. Each
+ * pop removes that tag, and moves the next tag from the frame's data to the metadata.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -261,7 +261,7 @@ __noinline bool answer_store(hook_context *context, __u32 length)
 	       !(outer.protocol && bpf_skb_vlan_push(context, outer.protocol, outer.tag));
 }
 
-/* Switches the frame to the other address family. The caller must then replace the IP packet with answer_store(). */
+/* Converts the frame between IPv4 and IPv6. The caller must then replace the IP packet with answer_store(). */
 static __always_inline bool answer_change_family(hook_context *context, __u8 family)
 {
 	const __be16 type = ethertype_of(family);
@@ -270,7 +270,10 @@ static __always_inline bool answer_change_family(hook_context *context, __u8 fam
 	       !bpf_skb_store_bytes(context, offsetof(struct ethhdr, h_proto), &type, sizeof(type), 0);
 }
 
-/* Replaces the packet with the answer and sends it back. Returns the verdict, or 0 if that fails. */
+/*
+ * Replaces the packet with the prepared RST or ICMP error and sends that to the packet's sender. Returns the verdict,
+ * or 0 on failure.
+ */
 __noinline int answer_send(hook_context *context, __u32 length)
 {
 	struct ethhdr *ethernet = answer_store(context, length) ? packet_at(context, 0, sizeof(*ethernet)) : NULL;
@@ -286,8 +289,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Handles a TCP segment of a deleted flow, by resetting the endpoint that the segment was sent to. This function turns
- * the segment into an RST and injects a copy at ingress. The pipeline then forwards that RST; see track_deleted().
+ * Handles a TCP segment of a deleted flow by resetting the segment's receiver. Turns the segment into an RST and
+ * injects a copy at ingress, from where the data path forwards it to the receiver (see track_deleted()).
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -306,12 +309,12 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error.
+ * Returns the MTU to report in a "packet too big" error. IPv6 has two special cases, which both get the minimum IPv6
+ * MTU.
  *
- * An IPv6 client on this host is a special case. It sends packets of up to 64 kB to a local address. Linux ignores an
- * MTU that is reported for a local IPv6 address, unless it is below the MTU of that address's interface. So the minimum
- * IPv6 MTU is reported to such a client. An MTU below that minimum is never reported to any IPv6 sender, even if its
- * packets are translated to IPv4.
+ * The first is a client on this host, which sends packets of up to 64 kB to a local address. Linux ignores an MTU that
+ * is reported for a local IPv6 address, unless it is below the MTU of that address's interface. The second is a next
+ * hop whose MTU is below the IPv6 minimum, which is possible if the packets are translated to IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

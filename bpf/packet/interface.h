@@ -17,8 +17,8 @@ static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 }
 
 /*
- * Whether an interface may be a bond member or may strip VLAN tags. The test uses a small bitmap and can give false
- * positives. If the result is false, the caller can skip a map lookup.
+ * Whether an interface may be a bond member, or may strip VLAN tags. This is a quick test in a small bitmap, which can
+ * give false positives. If it returns false, the caller need not look the interface up in a map.
  */
 static __always_inline bool is_special_in(const struct settings *settings, __u32 interface)
 {

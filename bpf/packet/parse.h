@@ -230,7 +230,7 @@ __noinline enum reason parse_any(hook_context *context, struct packet *packet)
 	packet->transport = cursor.at - (void *)ethernet;
 	if (packet->transport + sizeof(struct tcphdr) > HEADERS_MAX)
 		return REASON_EXTENSION_HEADER;
-	/* hook_length() may call a helper, so use it only if the packet extends beyond the first buffer. */
+	/* Compare with the first buffer's end first, because hook_length() may need a slower BPF helper call. */
 	if ((void *)ethernet + packet->network + packet->bytes > cursor.end &&
 	    packet->network + packet->bytes > hook_length(context))
 		return REASON_TRUNCATED;
@@ -256,7 +256,7 @@ static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct
 
 static __always_inline bool parse_plain_ipv6(struct packet *packet, const struct ipv6hdr *ip)
 {
-	/* Leave addresses in ::/32 to parse_any(). That prefix contains the loopback address, but no real host. */
+	/* A cheap test for ::1, which needs the general parser. No real host uses the rest of ::/32. */
 	if (ip->version != 6 || !ip->saddr.in6_u.u6_addr32[0] || !ip->daddr.in6_u.u6_addr32[0])
 		return false;
 	packet->family = FAMILY_V6;

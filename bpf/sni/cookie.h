@@ -44,10 +44,10 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * Returns the length of a cookie period in jiffies. A SYN cookie is valid in the period in which it was issued, and in
- * the next one. A period lasts at least as long as the ClientHello timeout, because the cookie may be needed during
- * that whole time. If the client's ACK was lost or its table entry was evicted, only the cookie can validate the
- * client's next segment.
+ * Returns the length of a SYN cookie period in jiffies. A cookie is valid in the period in which it was issued, and in
+ * the next one. A period is at least as long as the ClientHello timeout, so that the cookie stays valid while Weir
+ * waits for the ClientHello. Weir needs the cookie to validate that segment if the client's ACK was lost, or if the
+ * handshake's table entry was evicted.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {
@@ -112,8 +112,9 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 }
 
 /*
- * Returns a segment's offset in the client's byte stream. The offset is computed from the segment's sequence number and
- * the SYN cookie that it acknowledges. If the cookie is invalid, the result is a random number below 2^24.
+ * Returns a segment's offset in the client's byte stream, without needing connection state. The segment's
+ * acknowledgment number contains the SYN cookie, which encodes the client's initial sequence number. If the cookie is
+ * invalid, the result is a random number below 2^24.
  */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {

@@ -77,7 +77,7 @@ class ArchitectureTest {
 
     @ParameterizedTest
     @MethodSource("topLevelPackages")
-    void a_top_level_package_uses_only_the_listed_packages(String name) {
+    void each_top_level_package_depends_only_on_its_allowed_packages(String name) {
         assertUsesOnly(
                 in(name + ".."),
                 used -> topLevel(used).equals(name) || MAY_USE.get(name).contains(topLevel(used)));
@@ -98,7 +98,7 @@ class ArchitectureTest {
         "cli.render.., model.. policy engine api stats admin.routes admin.views node cli cli.client cli.render..",
         "dataplane.abi.., model.. engine linux.. dataplane.abi..",
     })
-    void a_self_contained_package_uses_only_the_listed_packages(String name, String allowed) {
+    void a_package_that_is_testable_in_isolation_depends_only_on_its_allowed_packages(String name, String allowed) {
         assertUsesOnly(in(name), in(allowed.split(" ")));
     }
 
@@ -110,7 +110,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void no_packages_form_a_cycle() {
+    void package_dependencies_have_no_cycles() {
         assertNoCycle(ArchitectureTest::packageOf);
         assertNoCycle(ArchitectureTest::topLevel);
     }
@@ -149,8 +149,8 @@ class ArchitectureTest {
     }
 
     /**
-     * Repeatedly removes each package that has no incoming or no outgoing dependency. Any remaining packages are on a
-     * dependency cycle, or between two cycles.
+     * Asserts that the package dependencies have no cycle. Repeatedly removes each package that has no incoming or no
+     * outgoing dependency. Packages remain at the end only if there is a cycle.
      */
     private static void assertNoCycle(UnaryOperator<String> packageOfClass) {
         Map<String, Set<String>> uses = new HashMap<>();

@@ -64,7 +64,7 @@ public record CompiledClass(String name, Set<String> uses, ClassModel model) {
         }
     }
 
-    /** Whether the file mentions a class, which may belong to a library or to the JDK. */
+    /** Whether this class file refers to {@code type}, which may also be a library or JDK class. */
     public boolean mentions(Class<?> type) {
         String wanted = type.getName().replace('.', '/');
         for (PoolEntry entry : model.constantPool()) {

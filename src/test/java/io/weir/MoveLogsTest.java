@@ -46,7 +46,7 @@ class MoveLogsTest {
     }
 
     @Test
-    void an_existing_symlink_is_kept(@TempDir Path elsewhere) throws Exception {
+    void an_existing_symlink_at_the_old_log_path_is_kept(@TempDir Path elsewhere) throws Exception {
         Files.createSymbolicLink(former, elsewhere);
         start();
         assertThat(Files.readSymbolicLink(former)).isEqualTo(elsewhere);

@@ -26,7 +26,7 @@ final class LargeConfig {
         return large(PROXIES);
     }
 
-    /** The large configuration with another number of proxies. */
+    /** Returns the large benchmark configuration with the given number of proxies. */
     static String large(int proxies) {
         String routes = IntStream.range(0, ROUTES)
                 .mapToObj(i -> "{:source \"11.%d.%d.0/24\" :target {:ip \"172.16.2.2\" :port 8080}}"
@@ -45,7 +45,7 @@ final class LargeConfig {
                 .collect(Collectors.joining("\n", "[", "]"));
     }
 
-    /** A proxy with one target, which depends on the seed. */
+    /** Returns the configuration of a proxy with one target. The seed determines the target. */
     static String small(int number, int seed) {
         return proxy(name(number), address(number), target(seed), "");
     }

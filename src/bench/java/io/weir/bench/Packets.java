@@ -20,12 +20,12 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The sequence offset and window scaling of an SNI-routed flow. The target uses Linux's usual window scale of 7,
-     * but Weir offered the client a scale of 8. So the data path must also rescale the window of each packet.
+     * The sequence number offset and window scaling of an SNI-routed flow. Weir offered the client a window scale of 8,
+     * but the target uses Linux's usual 7. So the benchmark includes rescaling the window of each packet.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /** The time limit for a packet that matches no listener, as a multiple of the time of one memory access. */
+    /** The time allowed for handling a packet that matches no listener, in units of one memory access. */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;
@@ -248,9 +248,9 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // The data path updates a flow's timestamp at most once a second. With few flows, almost no packet pays for
-        // this write. With many flows, each flow gets few packets per second, so many packets do. In that case,
-        // backdate the timestamps first, to include the write in the measurement.
+        // The data path writes a flow's timestamp at most once a second. With few flows, almost no packet causes that
+        // write. With many flows, each flow gets few packets per second, so many packets cause it. To measure that
+        // cost, "age" backdates the timestamps first if there are many flows.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

@@ -69,7 +69,7 @@ final class Report {
         rows.forEach(row -> row.goals().forEach(goal -> figures.add(new Figure(part.name(), row.name(), goal))));
     }
 
-    /** The results of all goals, one per line. */
+    /** Returns one line per benchmark goal with its result, followed by the number of goals that were reached. */
     String summary() {
         StringBuilder text = new StringBuilder("\nfigures\n");
         figures.forEach(figure -> text.append(String.format(

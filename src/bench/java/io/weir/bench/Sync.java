@@ -208,8 +208,8 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // At 50 connections/s, the polling intervals determine the lag, not CPU speed, so the goal is a fixed
-                // time.
+                // The lag at 50 connections/s depends on polling intervals, not on the machine's speed. So the goal for
+                // that rate is a fixed time, while other goals scale with memory access time.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

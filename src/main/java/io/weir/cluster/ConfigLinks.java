@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
-/** The links over which nodes compare and share configurations. Earlier versions do not support these links. */
+/** The links over which nodes compare and share configurations. Older Weir versions do not support these links. */
 public final class ConfigLinks {
 
     private final Membership membership;

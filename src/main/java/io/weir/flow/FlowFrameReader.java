@@ -20,7 +20,6 @@ final class FlowFrameReader {
         return version >= FlowFrameWriter.VERSION && version <= FlowFrameWriter.NEWEST_VERSION;
     }
 
-    /** @throws Frames.MalformedException if the frame is invalid */
     static FlowFrame read(byte[] bytes) {
         return Frames.parse(bytes, frame -> {
             int version = frame.get();

@@ -28,13 +28,13 @@ record FlowOwners(
         return carried.contains(flow);
     }
 
-    /** Returns the newest {@link FlowKind} that a peer supports. An offline peer is assumed to support all kinds. */
+    /** Returns the newest kind of flow that a peer's version supports. Assumes that offline peers support all. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Whether the peer's version supports the {@link FlowKind} of this node's own copy of the flow. */
+    /** Whether the peer's Weir version can store this flow, judged by the kind of flow that this node has. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }
@@ -71,7 +71,7 @@ record FlowOwners(
                 .findFirst();
     }
 
-    /** Asks all peers except {@code owner} to resend their flow with these addresses and ports, if they have one. */
+    /** Asks all peers except {@code owner} to resend any flow of theirs with this flow's addresses and ports. */
     void requestFromOthers(NodeId owner, FlowRecord flow) {
         incoming.forEach((other, stream) -> {
             if (!other.equals(owner)) {

@@ -13,9 +13,9 @@ import java.util.Set;
  * Transfers idle TCP connections to the node that their VIP has moved to. Active connections move with their next
  * packet. Idle ones would stay on the old node, where the new node's limits and admin commands cannot see them.
  *
- * <p>A node that gains an address takes over the flows to that address. A node that loses an address probes its idle
- * flows, and the replies move each flow to the node that now gets the traffic. The probes also work if the VIP is
- * routed through a floating gateway address, and only that address moves.
+ * <p>A node that gains an address takes over the flows to that address. A node that loses an address sends TCP probes
+ * to the endpoints of its idle flows. Their replies reach the new node, which then takes over the flows. The probes
+ * also cover setups in which only a floating gateway address moves, and not the VIP itself.
  */
 final class VipMoves {
 
@@ -37,7 +37,7 @@ final class VipMoves {
         this.shadows = shadows;
     }
 
-    /** Records this host's addresses that could be VIPs. Any difference from the previous call counts as a move. */
+    /** Records the host's current candidate VIPs. An address that appeared or disappeared counts as a VIP move. */
     void update(Set<IpAddress> current, long now) {
         Set<IpAddress> before = addresses.orElse(current);
         addresses = Optional.of(current);
@@ -65,7 +65,7 @@ final class VipMoves {
         }
     }
 
-    /** Whether the flow's VIP has moved here. False for a closed flow, which would otherwise be logged by two nodes. */
+    /** Whether an open TCP flow's VIP has moved here. Taking over a closed flow would make two nodes log it. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

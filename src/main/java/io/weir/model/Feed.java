@@ -22,7 +22,6 @@ public final class Feed<E> {
         return subscription;
     }
 
-    /** Subscribes to events of one kind. */
     public <K extends E> Subscription<K> subscribe(int capacity, Class<K> kind) {
         Subscription<K> subscription = new Subscription<>(capacity, this::remove);
         listeners.add(new Listener<>(subscription, event -> {

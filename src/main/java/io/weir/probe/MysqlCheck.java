@@ -27,14 +27,14 @@ record MysqlCheck() implements Check {
             SendExpect.littleEndian(0x88201, 4) + SendExpect.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 
     /**
-     * MariaDB's request for ed25519 authentication. The check must reply with as many bytes as a signature has, or the
-     * server counts the handshake as failed.
+     * MariaDB's request for ed25519 authentication. The health check must reply with a dummy signature of the correct
+     * length, or the server counts the handshake as failed.
      */
     private static final String ED25519 = (char) 0xfe + "client_ed25519\0";
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** The highest packet sequence number in a login. The server may try several methods, each in several rounds. */
+    /** The highest packet sequence number accepted during a login, which may try several authentication methods. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**

@@ -10,9 +10,9 @@ import java.util.function.Predicate;
 public interface TrackedFlows {
 
     /**
+     * A flow, with the proxy ID and the target index that the data path uses for it.
+     *
      * @param flow the flow; it has packet and byte counts if they were requested and statistics are enabled
-     * @param proxy the proxy's ID
-     * @param target the target's index
      * @param silent whether the flow is no longer open and is idle beyond its timeout. Listings omit these flows
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}

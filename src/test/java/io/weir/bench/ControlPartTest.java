@@ -40,7 +40,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failing_baseline_version_fails_the_benchmark_only_if_the_baseline_is_the_release() throws Exception {
+    void a_failure_of_the_compared_version_fails_the_benchmark_only_if_that_version_is_a_release() throws Exception {
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

@@ -17,7 +17,7 @@ class ControlCharactersTest {
     }
 
     @Test
-    void messages_keep_line_feeds_and_tabs() {
+    void replacing_control_characters_in_a_message_keeps_line_feeds_and_tabs() {
         assertThat(ControlCharacters.replaceInLines("one\n\ttwo\u0007")).isEqualTo("one\n\ttwo\ufffd");
     }
 }

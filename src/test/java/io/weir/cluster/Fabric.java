@@ -50,7 +50,7 @@ public final class Fabric implements AutoCloseable {
     private final Wires wires = new Wires();
     private final Map<Integer, Membership> nodes = new LinkedHashMap<>();
 
-    /** A node's second address, if {@link #layVip} has added one. All nodes also contact it to join the cluster. */
+    /** An extra address of one node, if {@link #layVip} added one. All nodes use it as a seed to join the cluster. */
     private Optional<Seed> vip = Optional.empty();
 
     public Fabric(int size) throws IOException {
@@ -100,7 +100,7 @@ public final class Fabric implements AutoCloseable {
         return membership;
     }
 
-    /** Creates the peer links of an impostor, which is not a cluster member but uses the name of a running node. */
+    /** Creates the links of an impostor: a node outside the cluster that claims the name of a running member. */
     Links strange(int node, NodeId name) throws IOException {
         Identity identity = new Identity(
                 name, new UUID(Long.MAX_VALUE, 0), new PeerAddress(net + (100 + node), PORT), Duration.ZERO);

@@ -57,8 +57,8 @@ final class DocumentedKeysTest {
     }
 
     /**
-     * Returns the text that the last column of a key's row in the manual must start with. For the key {@code :type},
-     * the list of allowed values is omitted, because docs/health-checks.md documents those values.
+     * Returns the expected start of a key's "default; range" cell in the manual. The allowed values of {@code :type}
+     * are not expected there, because docs/health-checks.md lists them.
      */
     private static String required(Row declared) {
         return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();

@@ -8,7 +8,7 @@ import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import java.util.Optional;
 
-/** A line of keepalived's console log, as in {@code Thu Nov 26 11:15:32 2026: words}. The time has whole seconds. */
+/** A line of keepalived's console log, such as {@code Thu Nov 26 11:15:32 2026: text}. Times are whole seconds. */
 record KeepalivedLine(Instant time, String words) {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("EEE MMM ppd HH:mm:ss yyyy", Locale.ROOT);

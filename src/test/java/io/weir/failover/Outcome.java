@@ -22,7 +22,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
-        /** Connections opened between 0.1 s before the start of the measurement and the failover event. */
+        /** Connections opened in the last 0.1 s before the measurement started, or later but before the failover. */
         YOUNGEST
     }
 

@@ -25,7 +25,7 @@ final class Until {
         return true;
     }
 
-    /** Like {@link #within}, but polls less often as time passes. Use it for conditions that start processes. */
+    /** Like {@link #within}, but polls less and less often. Use it if each check is costly, e.g. starts a process. */
     static boolean withBackoff(Duration timeout, BooleanSupplier condition) {
         long began = System.nanoTime();
         while (!condition.getAsBoolean()) {

@@ -66,7 +66,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_sync_check_during_a_flow_transfer_succeeds_only_after_the_transfer_has_ended() {
+    void a_sync_check_requested_during_a_flow_transfer_waits_for_the_end_of_the_transfer() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();
@@ -85,7 +85,7 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).isEmpty();
-        // The peer sends changes after all, as it might after a restart with replication enabled.
+        // Now the peer does send flow changes, as it might after a restart with replication enabled.
         receive(new FlowFrame.Changes(head(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);

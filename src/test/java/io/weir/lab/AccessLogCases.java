@@ -46,7 +46,7 @@ abstract class AccessLogCases {
         this.log = site.lab().file("logs").resolve("access.log");
     }
 
-    /** Adds proxies with names that no other test uses, so that their log lines all come from this test. */
+    /** Configures proxies with names that no other test uses, so that other tests add no log lines for them. */
     @BeforeAll
     void enableLog() {
         site.cables().forEach(Link::withoutOffloads);
@@ -113,9 +113,8 @@ abstract class AccessLogCases {
         JsonNode datagrams = line(web);
         assertThat(datagrams.path("protocol").asText()).isEqualTo("udp");
         assertThat(datagrams.path("ended").asText()).isEqualTo("timeout");
-        // The exact packet counts vary for two reasons. First, counting starts only when the flow is confirmed, that
-        // is, when the client sends a datagram after the server's first reply. Second, the client may resend a
-        // datagram.
+        // The packet counts are not exact, for two reasons. Weir starts counting only when the client sends a datagram
+        // after the server's first reply. Also, the client may resend a datagram.
         int questions = datagrams.path("packets-to-target").asInt();
         int answers = datagrams.path("packets-to-client").asInt();
         assertThat(questions).isPositive();

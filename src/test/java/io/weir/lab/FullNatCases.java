@@ -17,7 +17,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FullNatCases {
 
-    /** These settings cannot change in a reload, so all tests that share the node must use them. */
+    /** Settings for every test that shares the node. A reload cannot change them, so no test may omit them. */
     static final String API_AND_METRICS = ":metrics {:enabled true} :admin-api {:enabled true}";
 
     private static final String FULL = ":mode :full-nat ";

@@ -167,7 +167,7 @@ class FullNatChangeTest {
             }
         }
 
-        /** The test checks the client host's counter of TCP timeouts, so it uses a host that no other test uses. */
+        /** Uses a client host of its own, so that no other test affects the host's counter of TCP timeouts. */
         @Test
         @Order(3)
         void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {

@@ -33,8 +33,8 @@ import javax.net.ssl.SSLContext;
 final class ImportComparison {
 
     /**
-     * How often a probe is tried before a difference is reported. Connections that are still closing can change which
-     * server answers.
+     * How many times a test request is sent before a differing answer is reported. A single attempt may differ by
+     * chance, because connections that are still closing can affect the choice of server.
      */
     private static final int ATTEMPTS = 3;
 
@@ -192,7 +192,7 @@ final class ImportComparison {
                 .toList();
     }
 
-    /** Fails if no client was served, because the comparison would then prove nothing. */
+    /** Fails if HAProxy or nginx served no client on some port, because the comparison would then prove nothing. */
     private void requireServed() throws NotComparedException {
         for (var proxy : desired.proxies()) {
             int port = proxy.listen().ports().getFirst().first();

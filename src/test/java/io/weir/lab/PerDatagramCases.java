@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests {@code :per-datagram} with two more servers on the switch of the {@link Office} network. */
+/** Tests the option {@code :per-datagram}, which picks a target for each UDP datagram instead of each flow. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class PerDatagramCases {
@@ -53,8 +53,9 @@ abstract class PerDatagramCases {
         }
 
         /**
-         * Direct server return needs a separate VIP, because the servers also have that address. Full NAT uses its VIP
-         * as the source address, and the servers would keep replies to one of their own addresses.
+         * Returns this mode's VIP. Direct server return (DSR) gets its own VIP, because the servers must configure a
+         * DSR VIP as a local address. If full NAT used that VIP as its source address, the servers would deliver their
+         * replies to themselves.
          */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;
@@ -120,8 +121,8 @@ abstract class PerDatagramCases {
     @EnumSource
     void round_robin_spreads_the_datagrams_of_one_socket_over_the_servers_and_all_are_answered(Way way)
             throws IOException {
-        // In direct server return, replies must bypass the load balancer, which is the servers' gateway. So that mode
-        // needs a client on the same switch.
+        // With direct server return, replies must bypass the load balancer. The servers' default gateway is the load
+        // balancer, so the client must be on the same switch as the servers.
         Host client = way == Way.DIRECT_RETURN ? office.neighbour : office.client;
         for (String vip : way.vip().both()) {
             assertThat(servers(client, vip, way.port(), 40, 20))
@@ -140,7 +141,7 @@ abstract class PerDatagramCases {
     }
 
     @Test
-    void explain_predicts_the_target_of_each_datagram() throws IOException {
+    void the_explain_command_predicts_the_target_of_each_datagram() throws IOException {
         Console console = new Console(office.balancer);
         try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
             String question = "explain?udp=true&client=%s:%d&vip=%s:%d"
@@ -157,15 +158,15 @@ abstract class PerDatagramCases {
         return (server.equals("one") ? ONE : TWO).v4() + ":" + SERVED;
     }
 
-    /** Runs last, because tracing switches packets to a slower code path, which other tests must not use. */
+    /** Runs last, because tracing switches all packets to a slow path, and the other tests must cover the fast path. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void trace_shows_the_target_of_each_datagram_of_one_socket_and_each_answer() throws IOException {
+    void the_trace_command_shows_each_datagram_with_its_target_and_each_reply() throws IOException {
         int datagrams = 10;
         String listener = Site.VIP_V4 + ":" + SCATTERED;
         try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
             String client = Office.CLIENT.v4() + ":" + udp.socket().getLocalPort();
-            udp.exchange(20); // activates the XDP fast path; the trace must still show every datagram
+            udp.exchange(20); // later datagrams could use the XDP fast path, but must still be traced
             Program trace = office.weir.trace("--client", Office.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
             List<String> targets = new ArrayList<>();
             while (targets.size() < datagrams) {
@@ -204,7 +205,7 @@ abstract class PerDatagramCases {
     }
 
     @Test
-    void port_unreachable_reaches_the_client() {
+    void an_icmp_port_unreachable_error_reaches_the_client() {
         for (String vip : Office.VIP.both()) {
             try (Datagrams udp = Datagrams.open(office.client, vip, TO_CLOSED)) {
                 assertThatThrownBy(() -> udp.exchange(20)).isInstanceOf(PortUnreachableException.class);

@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Chooses requests that compare Weir with the HAProxy or nginx whose configuration it imported. The requests cover
- * every port on which either program listens.
+ * Chooses the test requests for comparing HAProxy or nginx with a Weir that runs the imported configuration. The
+ * requests cover every port on which either program listens.
  */
 final class Questions {
 
@@ -83,7 +83,8 @@ final class Questions {
                             .toList())
                     .forEach(client -> clients.add(List.of(client)));
         }
-        // Add a client on the load balancer host itself. A local connection has its destination address as its source.
+        // Also test a client on the load balancer itself. Linux gives such a client the destination address as its
+        // source address.
         clients.add(List.of(address));
         clients.forEach(
                 from -> questions.add(new Question(from, address, port.number(), port.protocol(), Optional.empty())));

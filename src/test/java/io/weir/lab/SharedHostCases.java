@@ -24,7 +24,7 @@ abstract class SharedHostCases {
     private final Weir weir;
     private final Program node;
 
-    /** The node must send both VIPs to the site's first server. */
+    /** Requires a running node that forwards the IPv4 and the IPv6 VIP to the site's first server. */
     SharedHostCases(Site site, Weir weir, Program node) {
         this.site = site;
         this.weir = weir;
@@ -35,8 +35,8 @@ abstract class SharedHostCases {
     abstract void switchTo(XdpMode mode);
 
     /**
-     * The first node's interface already has another XDP program. There is no conflict, because the default mode, AUTO,
-     * attaches to a veth by TC.
+     * An unrelated XDP program is already attached to "front". This causes no conflict, because by default Weir
+     * attaches to veth interfaces with TC instead of XDP.
      */
     @Test
     void two_nodes_on_one_host_run_independently_and_leave_other_xdp_programs_and_namespaces_alone() throws Exception {
@@ -79,7 +79,7 @@ abstract class SharedHostCases {
     }
 
     @Test
-    void a_renamed_interface_is_attached_again_when_its_name_is_restored() throws Exception {
+    void weir_reattaches_to_a_renamed_interface_when_its_name_is_restored() throws Exception {
         try {
             switchTo(XdpMode.TC);
             renameAndRestore(XdpMode.TC);

@@ -54,7 +54,7 @@ class SynFloodTest {
             for (Conversation conversation : idle) {
                 servers.add(conversation.seen());
             }
-            // Change the weights to make evictions visible: an evicted connection would now hash to another target.
+            // Change the weights, so that a connection that is evicted and balanced again would reach another target.
             assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
                     .isZero();
 

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Runs the built program on a host as an operator would: through its command line, with a configuration file and a pin
- * path.
+ * Runs the built Weir program on a test host as an operator would: through its command line, with a configuration file
+ * and a directory for pinned BPF objects.
  */
 final class Weir {
 
@@ -81,8 +81,8 @@ final class Weir {
 
     /**
      * Waits until the data path has discarded its cached next hops, so that it uses the host's current MTUs and routes.
-     * The node discards the cache after every route change, but may already have done so for the caller's change. This
-     * method therefore adds and removes a dummy route, and waits for the node to react.
+     * The node discards the cache after every route change. Waiting for the caller's own change could hang, because the
+     * node may have handled it already. So this method adds and removes a dummy route, and waits for that change.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");
@@ -101,13 +101,13 @@ final class Weir {
         }
     }
 
-    /** Writes the file and runs {@code weir reload}. */
+    /** Writes {@code text} to the node's configuration file and runs {@code weir reload}. */
     Program.End reload(String text) {
         write(text);
         return command("reload", "--pin-path", pins.toString());
     }
 
-    /** Writes the file and reloads it. The reload must succeed. */
+    /** Writes {@code text} to the node's configuration file and reloads the node. The reload must succeed. */
     void reconfigure(String text) {
         write(text);
         directly(PinnedNode::reload);
@@ -187,7 +187,7 @@ final class Weir {
                 .sum();
     }
 
-    /** Reads a part of the data path's state, which is much cheaper than the whole status. */
+    /** Reads one value directly from the pinned BPF maps. This is much cheaper than fetching the whole status. */
     private <T> T pinned(Function<PinnedDataplane, T> part) {
         return directly(_ -> {
             try (PinnedDataplane dataPath = PinnedDataplane.open(pins).orElseThrow()) {

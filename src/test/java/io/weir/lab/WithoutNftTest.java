@@ -19,7 +19,7 @@ class WithoutNftTest {
             List.of("setpriv", "--bounding-set=-sys_admin,-bpf", "--inh-caps=-all", "env", "PATH=/usr/bin");
 
     @Test
-    void weir_check_warns_of_exposed_backends_unless_the_forward_chain_drops_by_default() {
+    void the_check_command_warns_of_exposed_backends_unless_the_forward_chain_drops_by_default() {
         try (Lab lab = new Lab()) {
             Host lb = lab.host("lb");
             lab.link(lb, "eth0", lab.host("client"), "eth0");

@@ -1,5 +1,5 @@
 /**
- * Tests with real programs, the real kernel and real connections. Hosts are network namespaces, cables are veth pairs, and the
- * built program runs as its own process. Uses the public classes of all packages, and the command line.
+ * Tests with real programs, the real kernel and real connections. Hosts are network namespaces, linked by veth pairs.
+ * Weir runs as a separate process. The tests use its command line and the public classes of all packages.
  */
 package io.weir.lab;

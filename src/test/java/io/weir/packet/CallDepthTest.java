@@ -19,16 +19,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that the BPF programs stay well below the verifier's limits of 512 bytes of stack and 8 call frames. The
- * margin allows for new code and other compilers. The calculation follows {@code check_max_stack_depth} of Linux 6.1. A
- * callback is treated as if the function that takes its address called it. For timer callbacks, this rule is stricter
- * than the kernel's.
+ * margin allows for new code and other compilers. The calculation follows {@code check_max_stack_depth} of Linux 6.1.
+ * Taking the address of a callback counts as calling it. This overestimates the stack use of timer callbacks.
  */
 class CallDepthTest {
 
     private static final int MAX_BYTES = 384;
     private static final int MAX_FRAMES = 6;
 
-    /** Before Linux 6.9, each frame is rounded up to a multiple of this size, even an empty frame. */
+    /** Before Linux 6.9, the verifier rounds each stack frame, even an empty one, up to a multiple of this size. */
     private static final int FRAME_UNIT = 32;
 
     private static final int FRAME_POINTER = 10;

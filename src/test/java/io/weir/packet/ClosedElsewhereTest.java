@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
-    void each_change_of_tcp_state_by_a_fin_or_rst_is_reported_once() {
+    void each_tcp_state_change_caused_by_a_fin_or_rst_is_reported_to_peers_once() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -143,7 +143,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void idle_local_flows_get_tcp_probes_on_request() {
+    void an_idle_flow_that_this_node_owns_gets_tcp_probes_only_on_request() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             assertThat(probesAfterSilence(story)).isZero();
@@ -179,7 +179,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_closed_dsr_flow_is_not_replaced_by_a_peers_copy_that_missed_the_close() {
+    void a_closed_dsr_flow_is_not_replaced_by_a_peers_stale_copy_that_is_still_open() {
         for (int close : new int[] {FIN | ACK, RST}) {
             runReplicating(Family.V4, story -> {
                 takeOverDsrFlow(story);
@@ -202,7 +202,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_peers_close_report_applies_to_a_taken_over_dsr_flow_despite_replication_delay() {
+    void a_peers_delayed_close_report_still_closes_a_dsr_flow_that_this_node_has_taken_over() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 
@@ -217,7 +217,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_peers_close_report_applies_to_a_taken_over_full_nat_flow_despite_replication_delay(Family family) {
+    void a_peers_delayed_close_report_still_closes_a_full_nat_flow_that_this_node_took_over(Family family) {
         runReplicating(family, story -> {
             FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN);
 
@@ -229,7 +229,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_closing_full_nat_flow_is_not_replaced_by_a_peers_copy_that_missed_the_close(Family family) {
+    void a_closing_full_nat_flow_is_not_replaced_by_a_peers_stale_copy_that_is_still_open(Family family) {
         runReplicating(family, story -> {
             FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN | TARGET_FIN);
 

@@ -22,8 +22,8 @@ import java.nio.channels.SocketChannel;
 import java.util.List;
 
 /**
- * Test cases in which the target already has another connection from the same client port. That connection is either an
- * earlier one through Weir, or a direct connection that bypasses Weir.
+ * Test cases in which a new connection has the same client address and port as a connection that the target already
+ * has. The existing connection either went through Weir earlier, or goes directly to the target.
  */
 final class DirectRows {
 

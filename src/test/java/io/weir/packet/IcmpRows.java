@@ -130,7 +130,7 @@ final class IcmpRows {
                             .ending(TARGET)
                             .counting(OTHER_TARGET, Count.SYNS)
                             .sent(story.forwarded(syn, OTHER_TARGET));
-                    // The next ICMP error quotes the new SYN-ACK, so it must match the new, half-open flow.
+                    // The SYN has created a new half-open flow. An ICMP error about its SYN-ACK must match that flow.
                     Packet synAck = story.synAck(OTHER_TARGET, CLIENT);
                     Packet error = error(story, ROUTER, VIP, synAck.outOf(VIP), Integer.MAX_VALUE);
                     story.client(error)
@@ -229,10 +229,10 @@ final class IcmpRows {
     }
 
     /**
-     * Sends an ICMP error from the targets' side, and expects it to reach the client.
+     * Sends an ICMP error from the target-side network, and expects it to reach the client.
      *
-     * @param wrong the packet that the error quotes when it is sent
-     * @param original the packet that the error must quote after translation
+     * @param wrong the packet quoted in the ICMP error before NAT
+     * @param original the packet that must be quoted in the ICMP error after NAT
      */
     static void answers(Story story, Role by, Packet wrong, Packet original, int quoted) {
         Packet error = error(story, by, CLIENT, wrong, quoted);
@@ -245,10 +245,10 @@ final class IcmpRows {
     }
 
     /**
-     * Sends an ICMP error from the clients' side, and expects it to reach the target.
+     * Sends an ICMP error from the client-side network, and expects it to reach the target.
      *
-     * @param wrong the packet that the error quotes when it is sent
-     * @param original the packet that the error must quote after translation
+     * @param wrong the packet quoted in the ICMP error before NAT
+     * @param original the packet that must be quoted in the ICMP error after NAT
      */
     static void asks(Story story, Role by, Packet wrong, Packet original, int quoted) {
         Packet expected = error(story, by, TARGET, original, quoted).routed(Side.SERVERS, TARGET);

@@ -353,7 +353,7 @@ public record Packet(
         return transport.bytes(source, destination);
     }
 
-    /** The IP packet alone. */
+    /** Serializes the IP packet, without the Ethernet header and VLAN tags. */
     public byte[] network() {
         byte[] payload = transport.bytes(source, destination);
         return family() == Family.V4 ? ipv4(payload) : ipv6(payload);

@@ -48,8 +48,8 @@ record SynOptions(int mss, boolean sack, int scale) {
     }
 
     /**
-     * The client's options as they are passed to the target. A missing MSS becomes the default of RFC 9293 section
-     * 3.7.1.
+     * Returns the client's TCP options as Weir passes them to the target. If the client sent no MSS, Weir sends the
+     * default MSS (RFC 9293 section 3.7.1).
      */
     SynOptions remembered(Family family) {
         return new SynOptions(mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220, sack, scale);

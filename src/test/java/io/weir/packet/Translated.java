@@ -104,8 +104,8 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
     }
 
     /**
-     * Sends a SYN, and expects the data path to verify the source address with a challenge ACK. Returns the RST that
-     * the client sends in reply.
+     * Sends a SYN, and expects the data path to answer with an ACK that tests whether the source address is real.
+     * Returns the RST with which a real client would answer that ACK.
      */
     Packet challenged() {
         Step step = story.client(syn());

@@ -72,7 +72,7 @@ class RevisionSimulationTest {
         }
     }
 
-    /** A simulated node. To let tests provoke refusals, it refuses any configuration that contains its own name. */
+    /** A simulated node. It refuses any configuration that contains the node's name, so tests can cause refusals. */
     private static final class Node implements Process, Agreement.Peers, RevisionStore, Runner {
         private final Run run;
         private final Host host;

@@ -10,20 +10,20 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The record of one scenario run. It holds the connections, the events, and the periods with special rules. During such
- * a period, Weir's documented guarantees are weaker or stronger than usual.
+ * The record of one system test scenario: its connections, its events, and the periods in which Weir's documented
+ * guarantees differ from the usual ones. For example, new connections may fail while a VIP moves.
  */
 final class History {
 
     /**
-     * The rule of a period also applies to connections opened up to this many seconds before the period began. Such
-     * connections may still be in their handshake, or not yet replicated.
+     * A disruption, such as a failover, may also affect connections that were opened up to this many seconds before it.
+     * They may still be in their handshake, or not yet replicated.
      */
     private static final double LEAD_SECONDS = 2;
 
     /**
-     * The settling time after a VIP moves. Neighbours must learn the new MAC address, and a {@code :local} listener
-     * must notice the VIP.
+     * How long connections may still fail after a VIP has moved. Neighbours must learn the new MAC address, and a
+     * listener on {@code :local} (all addresses of the host) must notice the VIP.
      */
     private static final double TRAIL_SECONDS = 1;
 
@@ -37,10 +37,11 @@ final class History {
         /** New connections may fail, or be lost without notice, because packets move to another node. */
         MOVING,
         /**
-         * The set of usable servers is changing. Persistent clients and UDP flows may move, and backups may be used.
+         * The set of usable servers is changing. Clients with session persistence and UDP flows may change servers, and
+         * backup servers may be used.
          */
         POOL_CHANGES,
-        /** Weir must not let the matching connections be established. */
+        /** Weir must block the connections to which this rule applies. */
         FORBIDDEN
     }
 

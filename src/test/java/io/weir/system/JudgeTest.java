@@ -16,14 +16,14 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the checks of the system test with invented connections, without running any node. */
+/** Tests the rules by which the system test judges connections. Uses made-up connections and runs no node. */
 class JudgeTest {
 
     private static final Service SERVICE = new Service(1, Set.of(Feature.HASHED_PERSISTENCE, Feature.SNI));
 
     private final History history = new History();
 
-    /** All times are in seconds after the start of a drain. */
+    /** The same client connects twice, to different servers. The times are in seconds relative to a drain's start. */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})
     void a_client_that_changes_its_server_violates_persistence_unless_a_drain_came_first(
@@ -39,7 +39,7 @@ class JudgeTest {
 
     @ParameterizedTest(name = "ended after {0} s, by a reset: {1}")
     @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
-    void an_idle_connection_may_end_only_by_a_reset_after_its_timeout(
+    void an_idle_connection_that_ends_before_its_timeout_or_without_a_reset_is_a_violation(
             double idle, boolean wasReset, boolean isViolation) {
         Connection connection = add(Feature.RESET_IDLE, Kind.IDLE);
         connection.lastExchange = 1;

@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Waits until the nodes report that a server is out of use or back in use. While it waits, up to a deadline, the test
- * tolerates failed connections. Afterwards, the test's connections verify that the nodes' report was true.
+ * Waits until the nodes report that a server is out of use or back in use. Failed connections are tolerated during the
+ * wait, which has a deadline. After the wait, the test's connections must agree with the nodes' report.
  */
 record Pools(Site site) {
 
@@ -52,9 +52,7 @@ record Pools(Site site) {
                         .findFirst()));
     }
 
-    /**
-     * Follows the user manual's steps to bring a failed server back. Waits until the configured weights apply again.
-     */
+    /** Returns a failed server to service as the manual describes, and waits for its configured weight to apply. */
     void restore(Service service) {
         OPERATIONS_SUCCEED.await(
                 DETECTION,

@@ -28,7 +28,7 @@ public sealed interface FrameSource extends AutoCloseable permits LiveFrames, Re
     /** Runs the program on this many frames, and returns when all of them were sent. */
     void send(int frames);
 
-    /** Describes the source, to be printed with each result. */
+    /** Describes how the frames are generated. The text is printed with each benchmark result. */
     String way();
 
     @Override

@@ -41,8 +41,8 @@ final class TrafficMetrics {
     private final MonotonicCounts<ProxyTarget, Place> proxyVolumes = new MonotonicCounts<>(4);
 
     /**
-     * @param snapshots supplies the node's current state. It is called before and after the counters are read. Counters
-     *     are skipped if their target index was reassigned to another target between the two calls.
+     * Creates the metrics. Each scrape calls {@code snapshots} before and after it reads the counters. If a target's
+     * index was given to another target in between, the counters at that index are skipped.
      */
     TrafficMetrics(Supplier<Snapshot> snapshots, DataPathCounts counts, Latencies latencies) {
         this.snapshots = snapshots;
@@ -120,7 +120,7 @@ final class TrafficMetrics {
                 target(place, snapshot, targets).ifPresent(target -> active.merge(target, of.active(), Long::sum)));
         Map<ProxyTarget, Map<Place, long[]>> rows = LinkedHashMap.newLinkedHashMap(backends.size());
         backends.forEach((target, backend) -> {
-            if (target.endpoint().equals(targets.get(backend.index()))) { // list targets without connections as 0
+            if (target.endpoint().equals(targets.get(backend.index()))) { // report 0 for idle targets too
                 open.add(active.getOrDefault(target, 0L), backend.labels());
                 rows.put(target, Map.of(backend.place(), new long[1]));
             }
@@ -140,7 +140,7 @@ final class TrafficMetrics {
         return new long[] {forward.packets(), reverse.packets(), forward.bytes(), reverse.bytes()};
     }
 
-    /** Adds the packet and byte counts of a {@link #row} as samples, one per traffic direction. */
+    /** Adds one packet sample and one byte sample per traffic direction, from the counters in {@code row}. */
     private static void add(MetricFamily packets, MetricFamily bytes, long[] row, List<String> labels) {
         for (int i = 0; i < DIRECTIONS.size(); i++) {
             String[] words = labels.toArray(new String[labels.size() + 1]);

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 
 /**
  * Limits the heap used by all requests together. Each kind of request has its own budget, so that read requests cannot
- * delay write requests. To avoid deadlock, a request must call the methods below in the order of their declaration.
+ * delay write requests. To avoid deadlock, reserve memory in this order: {@link #body}, {@link #reload}, {@link #rows}.
  */
 public final class RequestMemoryLimits {
 
@@ -20,7 +20,7 @@ public final class RequestMemoryLimits {
     /** The maximum heap bytes that parsing needs per byte of a JSON request body. */
     private static final int BYTES_PER_BODY_BYTE = 40;
 
-    /** The heap needed to list one target. */
+    /** The heap bytes that one target needs in a response that lists targets. */
     private static final int BYTES_PER_ROW = 500;
 
     private final Supplier<Snapshot> snapshots;
@@ -37,7 +37,7 @@ public final class RequestMemoryLimits {
         return take(bodies, length * BYTES_PER_BODY_BYTE, "large bodies");
     }
 
-    /** Reserves all heap set aside for reloads, as a reload or dry run builds a configuration of unknown size. */
+    /** Reserves the whole heap budget for reloads, because the size of the new configuration is not known yet. */
     HeapShare.Lease reload() {
         return take(reloads, Heap.LIMIT, "reloads");
     }

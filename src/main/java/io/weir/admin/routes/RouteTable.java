@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 public record RouteTable(List<Route> routes) {
 
-    /** Sorts routes with fewer parameters first: {@code connections/count} before {@code connections/{id}}. */
+    /** Sorts by number of path parameters, so that {@code connections/count} precedes {@code connections/{id}}. */
     public RouteTable {
         routes = routes.stream()
                 .sorted(Comparator.comparing((Route route) -> route.parameters().stream()

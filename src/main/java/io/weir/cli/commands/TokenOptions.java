@@ -19,7 +19,7 @@ final class TokenOptions {
 
     private static final int MAX_BYTES = 4096;
 
-    /** Matches a bare token, or the token in the output of {@code weir cluster invite}. */
+    /** Matches an invitation token (64 hex digits), alone or within the output of {@code weir cluster invite}. */
     private static final Pattern TOKEN = Pattern.compile("(?<!\\p{Alnum})\\p{XDigit}{64}(?!\\p{Alnum})");
 
     @Option(
@@ -38,7 +38,6 @@ final class TokenOptions {
         return token != null || file != null;
     }
 
-    /** @throws CommandFailure unless exactly one of the options gives a token */
     String read() {
         if (token != null && file == null) {
             return token;
@@ -69,7 +68,7 @@ final class TokenOptions {
             if (next < 0 || (next == '\n' && TOKEN.matcher(text).find())) {
                 break;
             }
-            if (next != 0) { // skip NUL bytes, which turns a token in UTF-16 into ASCII
+            if (next != 0) { // dropping NUL bytes converts a UTF-16 token to ASCII
                 text.append((char) next);
             }
         }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Checks what systemd lets the service read, write and listen on (systemd.exec(5)). If in doubt, reports nothing. */
+/** Checks what the unit (systemd.exec(5)) lets Weir read, write and listen on. Reports only definite problems. */
 final class Sandbox {
 
     private static final Path CREDENTIALS = Path.of("/run/credentials");
@@ -175,7 +175,7 @@ final class Sandbox {
         }
     }
 
-    /** Tests access with a command run as the service's user, so that ACLs, groups and parent directories count. */
+    /** Runs test(1) as the service's user, so that the result reflects ACLs, groups and parent directories. */
     private boolean isDenied(String access, Path file) {
         return canSwitchUser
                 && Stream.of(Stream.of(user), words("Group"), words("SupplementaryGroups"))

@@ -38,8 +38,8 @@ public final class SetupQuestions {
     private final Map<Part, List<String>> answers = new EnumMap<>(Part.class);
 
     /**
-     * @param defaults the values to use if the user gives neither an option nor an answer
-     * @param parser validates one value, and throws if it is invalid
+     * A prompt of {@code weir setup} and its equivalent command-line option. {@code defaults} applies if the user gives
+     * neither. {@code parser} validates one value, and throws if it is invalid.
      */
     private record Question(
             String option, String text, List<String> defaults, boolean takesSeveral, Consumer<String> parser) {
@@ -88,7 +88,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** The options of {@code weir setup} that the user is never prompted for. */
+    /** The options of {@code weir setup} that can only be given on the command line, not at a prompt. */
     public record FixedOptions(
             String name, boolean unicast, Mode mode, List<String> sources, Optional<SetupRequest.Peering> peering) {}
 
@@ -101,7 +101,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * @param check throws a {@link CommandFailure} if a setup's files are invalid
+     * Prompts until the setup is valid. {@code check} must throw if the setup's generated files are invalid.
+     *
      * @throws CommandFailure if an option is invalid, or if the input ends
      */
     public Setup setup(Consumer<Setup> check) {
@@ -130,7 +131,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Several answers could have caused the error. Each time the error recurs, prompt for the next of them.
+            // Any of the user's answers in "suspects" may be wrong. While the error repeats, ask for each in turn.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -138,7 +139,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** @param parts the answers that may have caused the error */
+    /** The error message for an invalid setup. {@code parts} lists the user's answers that may have caused it. */
     private record Refusal(List<String> lines, List<Part> parts) {}
 
     private Optional<Refusal> refusal(Consumer<Setup> check) {
@@ -174,8 +175,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Whether the user may be prompted for this value after an error. That applies to values that the user entered at a
-     * prompt. It also applies to the interface, which is normally derived from the host's addresses without a prompt.
+     * Whether to prompt for this value after an error. True if the user entered the value at a prompt. Once the user
+     * has answered any prompt, also true for the interface, unless it was given as an option.
      */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
@@ -210,7 +211,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** Creates the error for an early end of input. If nothing was answered, the error names a missing option. */
+    /** Creates the error for EOF on stdin. If the user answered no prompt, the error names a missing option. */
     private CommandFailure unanswered(Question question) {
         Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
         return CommandFailure.usage("nothing was set up: "
@@ -242,7 +243,6 @@ public final class SetupQuestions {
         return addresses("--source-address", fixed.sources());
     }
 
-    /** @throws CommandFailure if a value of the option is not an address */
     public static List<IpAddress> addresses(String option, List<String> words) {
         return CommandFailure.parsing(
                 option,

@@ -31,7 +31,7 @@ final class DrainCounts {
 
     private final Map<ProxyTarget, Counts> targets = new TreeMap<>();
 
-    /** Tracks the current drain of a target, and discards the counts of an earlier drain. */
+    /** Starts or stops keeping a target's connection counts as its drain state changes. A new drain resets them. */
     void follow(ProxyTarget target, Drain drain) {
         if (!drain.isDrained()) {
             targets.remove(target);
@@ -42,7 +42,7 @@ final class DrainCounts {
         }
     }
 
-    /** Records this node's connection count for a drained target and returns it for sending; empty if not drained. */
+    /** Stores and returns this node's connection count for a target. Returns empty if the target has no drain. */
     Optional<Count> own(ProxyTarget target, long connections) {
         return Optional.ofNullable(targets.get(target)).map(counts -> {
             counts.own = Optional.of(connections);

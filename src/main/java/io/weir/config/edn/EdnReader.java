@@ -29,10 +29,10 @@ public final class EdnReader {
     private final int maxValues;
     private int values;
 
-    /** The line of the first string that spans lines; 0 if there is none. */
+    /** The line number of the first multi-line string, or 0 if there is none. */
     private int openString;
 
-    /** The last key that was read, if its value is a secret. Errors must not quote that value, as they are logged. */
+    /** The key just read, if it names a secret setting. Errors are logged, so they must not quote its value. */
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();

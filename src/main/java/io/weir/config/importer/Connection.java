@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A sample connection for evaluating imported rules. It stands for all connections that the rules cannot tell apart.
+ * A sample connection for evaluating imported rules. It represents all connections that match the same rules.
  *
  * @param clients the prefix of the client addresses, excluding any longer prefix that a rule mentions
  * @param name the TLS server name, or {@code *.domain} for all subdomains that appear in no rule

@@ -42,7 +42,7 @@ final class KeepalivedPool {
     private final Map<String, Directive> groups;
     private final Pool pool;
     private final KeepalivedCheck check;
-    /** The shell {@code case} branches of the generated notify script, one per notify_up or notify_down line. */
+    /** For each notify_up or notify_down directive, its {@code case} branch in the generated shell script. */
     private final Map<Directive, String> notices = new LinkedHashMap<>();
 
     /** @param groups the top-level blocks of the keepalived file, keyed by "keyword name" */
@@ -112,7 +112,7 @@ final class KeepalivedPool {
                 }
             }
             case "ops" -> {
-                // Skip :per-datagram for the hash schedulers sh and mh, which keep each client socket on one server.
+                // One-packet scheduling has no effect with the schedulers sh and mh, which hash by client socket.
                 if (last("lb_algo|lvs_sched")
                         .filter(scheduler -> Patterns.matches(scheduler.wordOr(1, ""), "sh|mh"))
                         .isEmpty()) {
@@ -293,7 +293,7 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** Converts keepalived's quorum (a minimum total weight) to :min-targets, if there is a sorry_server. */
+    /** Converts keepalived's quorum (a minimum total weight) to :min-targets. Needs a backup (sorry_server). */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .mapToInt(real -> real.all("weight")

@@ -18,7 +18,7 @@ final class MatchKeys {
 
     final Set<Cidr> prefixes = new LinkedHashSet<>();
     final Set<String> names = new LinkedHashSet<>();
-    /** Maps HAProxy ACL files to their prefixes. Lists only files that are also valid as :allow or :deny files. */
+    /** The prefixes in each HAProxy ACL file. Omits files that Weir could not load as an :allow or :deny list. */
     final Map<Path, Set<Cidr>> files = new LinkedHashMap<>();
 
     void add(NamePattern pattern) {

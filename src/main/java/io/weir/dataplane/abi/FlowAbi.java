@@ -32,7 +32,7 @@ public final class FlowAbi {
 
     private FlowAbi() {}
 
-    /** A record in the flow table. An IPv6 flow also takes the bucket's next slot, for its full addresses. */
+    /** A record in the flow table. An IPv6 flow uses two slots of its hash bucket; the second holds its addresses. */
     public static final class Flow {
         public static final Layout LAYOUT = Layout.of("flow");
         public static final Field CLIENT = LAYOUT.field("client");

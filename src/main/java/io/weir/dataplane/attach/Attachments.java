@@ -43,7 +43,7 @@ public final class Attachments {
     private final AttachmentStatus status;
     private final Map<String, Request> requests = new HashMap<>();
 
-    /** The requested hook of an interface. {@code nic} holds the NIC's properties at the time of the request. */
+    /** A request to attach to an interface, with the NIC's properties at the time of the request. */
     private record Request(Image.Hook hook, Nic nic) {}
 
     /**
@@ -131,10 +131,10 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the programs of all attached hooks, each atomically. If the new programs use new maps, an old program
-     * cannot find their flows, and so cannot translate the replies. The hooks that receive replies are therefore
-     * replaced first. The order is: target-facing interfaces, client-facing interfaces, and last the egress hooks,
-     * which only handle replies that ingress missed.
+     * Replaces the programs of all attached hooks, each atomically. Target-facing interfaces go first, then
+     * client-facing interfaces. The order matters if the new programs use new maps: an old program could not translate
+     * the replies of a flow that a new program created. Egress hooks go last, because they only handle replies that
+     * ingress missed.
      *
      * @param listening the names of the client-facing interfaces
      * @param replaced called after each hook is replaced
@@ -214,7 +214,7 @@ public final class Attachments {
         return ModeChoice.of(link, hook.mode(), !host.ports(link).isEmpty());
     }
 
-    /** Detaches the old XDP program first, because an interface cannot run native and generic XDP at once. */
+    /** Changes the XDP mode. Detaches the old program first, as native and generic XDP cannot run together. */
     private Attachment changeXdp(HostLinks host, NetworkLink link, XdpMode mode, Attachment wanted) {
         Optional<XdpMode> former = XdpHook.mode(pins, link.name(), link.index());
         if (wanted.mode() == XdpMode.TC) {
@@ -248,9 +248,9 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches the data path to each NIC whose properties have changed. After an MTU increase, a driver may drop
-     * packets that exceed an XDP buffer. The driver reports the problem only by refusing the next XDP attach.
-     * Conversely, a NIC that refused XDP may now accept it.
+     * Reattaches the data path to each NIC whose properties have changed. This detects a NIC that can no longer run
+     * XDP: after an MTU increase, its driver may silently drop large packets, and only a new attach reports an error.
+     * It also detects a NIC that refused XDP earlier but accepts it now.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */
@@ -273,7 +273,7 @@ public final class Attachments {
                         }));
     }
 
-    /** A NIC that runs XDP is reattached only if its MTU changes. For other NICs, any change may make XDP possible. */
+    /** A NIC that runs XDP is reattached if its MTU changes. Others are reattached on any change, to retry XDP. */
     private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> mode) {
         return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }

@@ -28,8 +28,8 @@ public final class RouteMarks {
     private final MemorySegment mark;
 
     /**
-     * @param routes the map of SNI routes, whose names are read once
-     * @param arena holds the buffers, and must outlive this object
+     * Creates a reader and takes a snapshot of the server names in the SNI route map {@code routes}. The buffers are
+     * allocated in {@code arena}, which must outlive this object.
      */
     RouteMarks(BpfMap marks, BpfMap routes, Arena arena) {
         this.marks = marks;
@@ -74,7 +74,7 @@ public final class RouteMarks {
         }
     }
 
-    /** Finds a flow in the new table. The TCP sequence offset must match too, as a newer flow may reuse the ports. */
+    /** Finds a flow's copy in {@code table}. Compares the sequence offset too, to rule out a newer connection. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));

@@ -29,7 +29,6 @@ import java.util.regex.Pattern;
  */
 public final class MapSets {
 
-    /** The permissions of a directory of maps: only the owner has access. */
     static final String PERMISSIONS = "rwx------";
 
     private static final String MAKING = "_making";
@@ -47,14 +46,14 @@ public final class MapSets {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** Returns the directory of maps for this build's ABI. During a migration, returns the new directory. */
+    /** Returns the directory of pinned maps with this build's layouts; during a migration, the destination. */
     public Optional<Path> own() {
         return Optional.of(next())
                 .filter(Files::isDirectory)
                 .or(() -> Optional.of(active()).filter(Files::isDirectory));
     }
 
-    /** Returns the other map directories that may hold flows, left by another ABI or an interrupted migration. */
+    /** Lists other directories of pinned maps that may hold flows, left by another version or an aborted migration. */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()
@@ -63,7 +62,7 @@ public final class MapSets {
                 .toList();
     }
 
-    /** Whether a migration to the maps of this build's ABI was interrupted. */
+    /** Whether an earlier process began to migrate the flows to this build's maps, but did not finish. */
     public boolean isInterrupted() {
         return own().isPresent() && (Files.isDirectory(next()) || !others().isEmpty());
     }
@@ -86,7 +85,6 @@ public final class MapSets {
         maps.forEach((name, map) -> map.pin(unfinished.resolve(name)));
     }
 
-    /** Pins the maps that the active directory does not contain yet. */
     public void add(Map<String, BpfMap> maps) {
         maps.forEach((name, map) -> {
             if (!Files.exists(active().resolve(name))) {
@@ -100,7 +98,7 @@ public final class MapSets {
         rename(active().resolveSibling(AbiCheck.hash() + MAKING), next());
     }
 
-    /** Marks all other directories of maps as unused. Call this once {@link #own} contains all flows. */
+    /** Marks older directories of pinned maps as unused. Call this once their flows are copied to {@link #own}. */
     public void retireOthers() {
         others().forEach(set -> {
             Path old = set.resolveSibling(hash(set) + OLD);
@@ -110,7 +108,7 @@ public final class MapSets {
         });
     }
 
-    /** Marks {@link #own} as the active directory of maps. Call this once all programs use those maps. */
+    /** Marks the new directory of pinned maps as the active one. Call this once all programs use its maps. */
     public void activate() {
         if (Files.isDirectory(next())) {
             rename(next(), active());

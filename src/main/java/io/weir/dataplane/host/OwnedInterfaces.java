@@ -55,7 +55,7 @@ public record OwnedInterfaces(HostRecord record) {
         record.entries(KIND).forEach(record::remove);
     }
 
-    /** Returns the indices of the owned interfaces that still exist, by their current names. */
+    /** Maps the current name of each claimed interface to its index. Omits interfaces that no longer exist. */
     public Map<String, Integer> present() {
         Map<String, Integer> present = new TreeMap<>();
         for (HostRecord.Entry entry : record.entries(KIND)) {

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The loaded data path: the programs of all BPF object files, which share one set of maps. This class neither attaches
- * nor pins anything, and closing it leaves attached programs and pins intact. Only {@link #close} is thread-safe. It
- * waits for programs that are still being loaded.
+ * nor pins anything, and closing it leaves attached programs and pins intact. The only thread-safe method is
+ * {@link #close}, which waits for programs that are still being loaded.
  */
 public final class BpfObjects implements AutoCloseable {
 
@@ -73,7 +73,7 @@ public final class BpfObjects implements AutoCloseable {
     private static final Set<Integer> TEMPORARY_ERRORS = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
-    /** The number of attempts to arm the expiry timer. The pause between them doubles, and totals two seconds. */
+    /** The number of tries to arm the expiry timer. The pauses between tries double, and add up to 2 s. */
     static final int TIMER_ATTEMPTS = 12;
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
@@ -157,7 +157,7 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads a program. If this kernel cannot run it, returns an explanation with a remedy, and caches that result.
+     * Tries to load a program. If the kernel cannot run it, returns the cause and a remedy (cached); else empty.
      *
      * @throws KernelException if loading fails for another reason, such as lack of memory
      */
@@ -228,8 +228,8 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads a BPF object with at most one of its programs. {@code extract} returns the handles that the caller needs,
-     * before the object is closed.
+     * Loads a BPF object file with only the program {@code wanted}, or with none. Returns the result of
+     * {@code extract}, which is called before the object is closed.
      */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {
         byte[] elf = Objects.requireNonNull(files.elf().get(name));
@@ -239,7 +239,7 @@ public final class BpfObjects implements AutoCloseable {
             if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
                 throw refused;
             }
-            // Kernels before 5.18 refuse the flag for multi-buffer XDP, so retry without the flag.
+            // Kernels before 5.18 reject BPF_F_XDP_HAS_FRAGS (multi-buffer XDP), so retry without that flag.
             return load(name, BpfObject.withoutFragments(elf), wanted, extract);
         }
     }
@@ -312,7 +312,7 @@ public final class BpfObjects implements AutoCloseable {
             }
         }
 
-        /** Waits for the loading thread, because that thread uses map descriptors that the caller closes next. */
+        /** Closes the program after its load has ended. The caller may then close the maps that the load uses. */
         @Override
         public void close() {
             if (loaded.handle((_, failed) -> failed == null).join()) {

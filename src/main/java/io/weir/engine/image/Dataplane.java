@@ -31,8 +31,8 @@ public interface Dataplane extends AutoCloseable {
     void tidy();
 
     /**
-     * Loads the BPF programs for SNI routes, unless they are already loaded. If the kernel refuses the programs, SNI
-     * routes can still be written, but their listeners accept no connections.
+     * Loads the BPF programs for SNI routing, unless they are already loaded. If the kernel refuses the programs, SNI
+     * routes can still be written to the maps, but listeners with SNI routes then accept no connections.
      *
      * @return why the kernel refuses the programs, with advice; empty on success
      * @throws DataplaneException if loading fails for another reason
@@ -46,8 +46,8 @@ public interface Dataplane extends AutoCloseable {
     Map<String, Attachment> attachments();
 
     /**
-     * @param mode the attached mode, never {@code AUTO}
-     * @param why one sentence that explains the mode to the operator
+     * How the data path is attached to an interface. {@code mode} is never {@code AUTO}. {@code why} is one sentence
+     * that explains the choice of mode to the operator.
      */
     record Attachment(Settings.XdpMode mode, String why) {}
 

@@ -26,7 +26,7 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    /** Starts collecting changes. Any later difference from {@code conditions} counts as a change by this node. */
+    /** Starts collecting changes. {@link #send} compares the targets' state with the baseline {@code conditions}. */
     void begin(Conditions conditions) {
         checked.clear();
         failedChecks.clear();
@@ -45,8 +45,8 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends the collected changes and starts collecting again. If failed health checks opened a circuit breaker, peers
-     * are sent the failed check instead of the open circuit, because they can verify a check themselves.
+     * Sends the collected changes to the peers and starts collecting again. A circuit breaker that was opened by failed
+     * health checks is not reported. Peers get the check result instead, which they can verify themselves.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

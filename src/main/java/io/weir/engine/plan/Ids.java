@@ -65,6 +65,8 @@ public record Ids(
             SliceSpace space) {}
 
     /**
+     * The allocation of numeric ids to target groups.
+     *
      * @param numbers the id of each target group, keyed by the group's Maglev tables
      * @param uses how many listeners and routes refer to each id
      * @param freed the time at which each id was freed. A packet in flight may still use these ids
@@ -86,7 +88,7 @@ public record Ids(
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /** The inputs that determine a Maglev table. A target with weight zero gets no slot but keeps its UDP flows. */
+    /** The inputs of a Maglev table. A member with weight zero gets no table slot, but keeps its existing UDP flows. */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {}
@@ -126,7 +128,9 @@ public record Ids(
     }
 
     /**
-     * @param bits the port's {@link PortBits}. If a target uses the listener's port, the TARGET bits are set too
+     * A port that a listener uses or has used.
+     *
+     * @param bits the port's {@link PortBits} flags, including the TARGET flags if a target uses the same port
      * @param targets the indices of the targets that may have flows from this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */
@@ -144,7 +148,7 @@ public record Ids(
         for (Image.Service service : image.services().values()) {
             nextProxy = Math.max(nextProxy, service.proxy() + 1);
         }
-        // A crash can leave routes without a listener. Do not reuse their proxy ids: a new proxy would inherit them.
+        // A crash can leave routes of a removed proxy. Skip their proxy ids, or a new proxy would inherit the routes.
         for (Image.Match route : image.routes().keySet()) {
             nextProxy = Math.max(nextProxy, route.proxy() + 1);
         }

@@ -72,7 +72,7 @@ public final class ImagePlanner {
     }
 
     /**
-     * Computes the desired map contents for a state.
+     * Computes the desired contents of the BPF maps from the engine's state.
      *
      * @param state a state in which the configuration and the interfaces are known
      * @param now the time in milliseconds
@@ -104,7 +104,7 @@ public final class ImagePlanner {
         return plan(ids, goneSlices, listenerPorts.changed());
     }
 
-    /** Allocates ids and tables. Runs before {@link #release}, so that an id that stays in use is never freed. */
+    /** Allocates ids and Maglev tables. Call it before {@link #release}, which would free ids still needed. */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> left = new LinkedHashMap<>();
         previous.parts().forEach(part -> left.put(part.proxy().name(), part));

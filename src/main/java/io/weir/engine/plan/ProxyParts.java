@@ -71,7 +71,7 @@ final class ProxyParts {
         return routes;
     }
 
-    /** Returns the target indices in all recomputed target groups, keyed by the port range of their listener. */
+    /** Maps each listener port range to the indices of its targets. Covers only the recomputed target groups. */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;
     }
@@ -209,7 +209,7 @@ final class ProxyParts {
             return part;
         }
 
-        /** @param sameKeys whether the keys of {@code last} in the route map are still valid and can be reused */
+        /** Plans a source route. If {@code sameKeys} is true, reuses the route map keys of the plan {@code last}. */
         private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
             List<Cidr> prefixes = state.observed().prefixes(route.source());
             List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
@@ -238,8 +238,8 @@ final class ProxyParts {
         }
 
         /**
-         * @param same whether {@code served} has the same value as when the group was last computed
-         * @param served whether a listener or route uses the group. An unused group gets no Maglev tables
+         * Plans a group. It gets Maglev tables only if {@code served} is true, meaning that a listener or route uses
+         * it. {@code same} tells whether {@code served} is unchanged since the plan {@code last}.
          */
         private GroupPart group(
                 Group group,

@@ -16,13 +16,13 @@ import java.util.function.Predicate;
 /**
  * Replicates the session persistence table between all nodes. A peer gets the whole table when its link comes up, and
  * then gets this node's changes at intervals. Nothing is acknowledged, because a link either delivers all frames or
- * goes down. Until the next update, a peer knows about a new client only from that client's replicated flow.
+ * goes down. Between updates, a peer can learn a new client's target only from flow replication.
  */
 public final class PersistenceExchange {
     /** The maximum number of frames sent at once, so that a large table does not delay flow replication. */
     private static final int FRAMES_IN_ROUND = 16;
 
-    /** How far successive updates overlap, so that no change is missed. It exceeds the timestamps' resolution. */
+    /** Each update to a peer goes back this much further than needed, as the table's timestamps are coarse. */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;
@@ -53,7 +53,7 @@ public final class PersistenceExchange {
         peers.remove(peer);
     }
 
-    /** @throws IllegalArgumentException if the frame is malformed */
+    /** Merges a peer's entries into the table. Throws IllegalArgumentException if the frame is malformed. */
     public void receive(byte[] frame) {
         table.merge(PersistenceFrames.read(frame));
     }

@@ -28,7 +28,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The verifier log's size, the maximum in Linux 5.1. Kernels before 6.4 cut off the end of a longer log. */
+    /** The verifier log's buffer size, the most that Linux 5.1 allows. Before 6.4, longer logs lose their end. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =

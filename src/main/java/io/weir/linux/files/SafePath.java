@@ -47,7 +47,7 @@ final class SafePath {
             Path name = remaining.pop();
             if (name.toString().equals("..")) {
                 current = Optional.ofNullable(current.getParent()).orElse(current);
-                isShared = true; // the parent's permissions are not rechecked, so assume that others can write to it
+                isShared = true; // the permissions of ".." are not checked, so assume that others can write to it
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
                 Optional<Entry> entry = Entry.of(current.resolve(name));
                 if (entry.isEmpty()) {
@@ -79,7 +79,7 @@ final class SafePath {
         }
     }
 
-    /** Checks that a trusted user owns the entry, because an owner controls a file's content or a link's target. */
+    /** Checks that a trusted user owns the directory entry. The owner can change its content or link target. */
     static void requireOwner(Entry entry, Trust trust) throws IOException {
         if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()
@@ -89,8 +89,8 @@ final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // Any user may own a regular file (logrotate changes owners), because it cannot redirect to another file.
-        // However, in a directory that other users can write to, even a regular file needs a trusted owner.
+        // A regular file may have any owner (logrotate changes owners), because it cannot point to another file. The
+        // exception is a file in a directory that other users can write to.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

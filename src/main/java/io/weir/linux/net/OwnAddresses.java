@@ -2,7 +2,7 @@ package io.weir.linux.net;
 
 import java.util.List;
 
-/** The addresses of this host, in the network namespace of the calling thread (RTM_GETADDR). */
+/** Reads the host's IP addresses with netlink (RTM_GETADDR), in the calling thread's network namespace. */
 public final class OwnAddresses {
 
     private static final int RTM_GETADDR = 22;

@@ -49,7 +49,7 @@ public final class EndpointProbes {
         send(request.vip(), request.client(), 0, TcpSegment.SYN | TcpSegment.ACK);
     }
 
-    /** Uses a new socket for each segment, because segments waiting for ARP would fill a shared socket's buffer. */
+    /** Sends one probe on a new socket. A shared socket's buffer would fill up with probes that wait for ARP. */
     private void send(Flow.Peer from, Flow.Peer to, int zone, int flags) {
         try (RawSocket socket = new RawSocket(to.address().bytes(), zone)) {
             socket.send(new TcpSegment(from.address(), from.port(), to.address(), to.port())

@@ -19,7 +19,7 @@ public final class PinOwnership {
         this.isNew = isEmpty(path);
     }
 
-    /** Whether the path is missing or an empty directory, which root may have created in advance for the service. */
+    /** Whether the pin directory is missing or empty. Root may have created it in advance for the service. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);
@@ -31,7 +31,7 @@ public final class PinOwnership {
         }
     }
 
-    /** @throws IllegalStateException if another node uses the pins */
+    /** Locks the pin directory. Throws IllegalStateException if another node uses it. */
     public static PinOwnership acquire(Path path) {
         return new PinOwnership(path, PinLock.acquire(path));
     }

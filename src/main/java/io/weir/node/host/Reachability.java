@@ -28,7 +28,7 @@ public final class Reachability {
 
     private static Optional<String> connect(InetSocketAddress to) {
         try (Socket socket = new Socket()) {
-            // Replace the handshake's last ACK with an RST. MySQL counts a connection without a login as an error.
+            // Send an RST instead of the handshake's last ACK, because MySQL counts login-less connections as errors.
             socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
             socket.setSoLinger(true, 0);
             socket.connect(to, TIMEOUT_MS);

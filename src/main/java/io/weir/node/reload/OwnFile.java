@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A refused change is retried only if it failed within this time, which suggests a conflict with another node. */
+    /** A refused list update is retried only if it failed this quickly, which suggests a conflict with a peer. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -86,13 +86,13 @@ public final class OwnFile implements UnaryOperator<Wanted> {
                 .noneMatch(other -> SharedText.isSame(file, other));
     }
 
-    /** Stores changed allow and deny lists in a revision. Retries if simultaneous reloads conflict. */
+    /** Saves changed allow and deny lists as a configuration revision. Retries if simultaneous reloads conflict. */
     private void replaceLists(ListUpdate lists) {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // First store the old allow and deny lists, so that a rollback can restore them. A revision that an
-                // earlier version of Weir wrote does not contain the lists.
+                // First save the old allow and deny lists in a revision, so that a rollback can restore them. This is
+                // needed if an older Weir version wrote the current revision, which then lacks the lists.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

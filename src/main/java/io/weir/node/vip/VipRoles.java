@@ -40,7 +40,7 @@ final class VipRoles {
         roles = Collections.unmodifiableSortedMap(new TreeMap<>(known));
     }
 
-    /** Returns the role change in a keepalived line. Ignores GROUP lines: each group member gets an INSTANCE line. */
+    /** Parses a keepalived notification into a role change. Ignores GROUP lines, as INSTANCE lines repeat them. */
     Optional<VipNotice> accept(String line, long now) {
         Matcher words = LINE.matcher(line);
         Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();

@@ -30,8 +30,8 @@ class LargeRequestsTest {
     }
 
     /**
-     * Sends the request twice to detect a leak. Each request reserves all the heap that the server allows for requests,
-     * so the second request can only run if the first has released its reservation.
+     * Sends the request twice, to check that the first request releases its memory reservation. Each request reserves
+     * the server's whole budget for request bodies, so a leak would block the second request.
      */
     @Test
     void a_body_with_too_many_json_values_is_refused_with_413() {

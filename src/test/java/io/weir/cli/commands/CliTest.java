@@ -152,7 +152,7 @@ class CliTest {
         "version, weir ",
         "--version, weir "
     })
-    void help_and_version_are_understood_without_hyphens(String arguments, String beginning) {
+    void help_and_version_options_also_work_without_leading_hyphens(String arguments, String beginning) {
         assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith(beginning);
     }
@@ -230,7 +230,7 @@ class CliTest {
     }
 
     @Test
-    void help_lists_every_command_on_one_line_under_a_heading() {
+    void the_help_text_lists_commands_under_headings_with_one_line_per_command() {
         assertThat(run("--help")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .contains("\n\nTroubleshoot:\n  doctor       Diagnose this host's network setup\n  explain ");

@@ -181,7 +181,7 @@ class LinksTest {
     }
 
     @Test
-    void invalid_callers_are_counted_by_reason_and_do_not_block_peers() throws IOException {
+    void invalid_handshakes_are_counted_by_reason_and_do_not_block_real_peers() throws IOException {
         Links to = listener(Pair.ONE);
         for (byte[] words : List.of("GET / HTTP/1.0\r\n\r\n".getBytes(), "WEIR\7".getBytes(), "WE".getBytes())) {
             try (Socket stranger = new Socket("127.0.0.1", to.port())) {
@@ -200,7 +200,7 @@ class LinksTest {
     }
 
     @Test
-    void a_caller_that_hangs_up_before_the_node_starts_is_not_counted_as_refused() throws IOException {
+    void a_connection_that_is_closed_before_the_node_starts_is_not_counted_as_refused() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),
@@ -231,7 +231,7 @@ class LinksTest {
                 Thread.onSpinWait();
             }
         } catch (SocketException reset) {
-            // The node closed the connection with data still unread, which causes a reset.
+            // Expected: if the node closes the connection without reading all our data, we get a reset.
         }
     }
 
@@ -240,7 +240,7 @@ class LinksTest {
      * real peer, which must still be able to connect.
      */
     @Test
-    void idle_connections_cannot_lock_out_a_peer() throws IOException {
+    void many_idle_connections_from_strangers_do_not_stop_a_peer_from_connecting() throws IOException {
         Links to = listener(Pair.ONE);
         List<Socket> silent = new ArrayList<>();
         try {
@@ -261,7 +261,7 @@ class LinksTest {
     }
 
     @Test
-    void closed_links_refuse_frames() throws Exception {
+    void sending_a_frame_fails_after_the_links_are_closed() throws Exception {
         Links to = listener(Pair.ONE);
         Links from = sender(Pair.ONE);
         from.close();
@@ -269,7 +269,7 @@ class LinksTest {
     }
 
     @Test
-    void random_bytes_are_refused_and_counted_once() throws IOException {
+    void each_connection_that_sends_random_bytes_is_refused_and_counted_once() throws IOException {
         Links to = listener(Pair.ONE);
         sender(Pair.ONE).send(address(to), LinkKind.CONTROL, number(1));
         Await.until("callers are counted, and not only let go as those that came too early", () -> !arrived.isEmpty());
@@ -280,7 +280,7 @@ class LinksTest {
                 stranger.shutdownOutput();
                 drain(stranger);
             } catch (SocketException reset) {
-                // The node closed the connection with data still unread, which causes a reset.
+                // Expected: if the node closes the connection without reading all our data, we get a reset.
             }
             Await.until("it is counted", () -> total(to) == before + 1);
         });

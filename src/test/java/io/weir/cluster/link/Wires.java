@@ -26,7 +26,7 @@ public final class Wires implements AutoCloseable {
     private final Map<String, String> redirections = new ConcurrentHashMap<>();
     private final LongAdder connections = new LongAdder();
 
-    /** Forwards connections from one address to another. */
+    /** Listens on the address {@code from}, and relays each TCP connection to the same port of {@code to}. */
     public void lay(String from, String to, int port) throws IOException {
         ServerSocket server = new ServerSocket(port, 50, InetAddress.ofLiteral(from));
         open.add(server);
@@ -105,7 +105,7 @@ public final class Wires implements AutoCloseable {
         try {
             closeable.close();
         } catch (Exception gone) {
-            // There is nothing left to clean up.
+            // Ignore errors, because the socket is no longer needed.
         }
     }
 

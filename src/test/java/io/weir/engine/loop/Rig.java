@@ -34,7 +34,7 @@ final class Rig {
     /** Maps each proxy's number to the start time of its oldest flow. */
     final Map<Integer, Long> flowsSince = new HashMap<>();
 
-    /** The counters by target index. They all belong to the first proxy. */
+    /** The fake data path counters, by target index. They are all reported for the first proxy. */
     final Map<Integer, Tally> tallies = new HashMap<>();
 
     final List<Decision> decisions = new ArrayList<>();
@@ -63,7 +63,7 @@ final class Rig {
         return new Engine(dataplane, new Flows(), this::tallies, () -> now, outbox);
     }
 
-    /** Reports the flow counts that the test has put into {@code flowsByProxy}, falling back to {@code flows}. */
+    /** A fake source of flow counts. Tests set the counts in {@code flows}, or per proxy in {@code flowsByProxy}. */
     private final class Flows implements CountedFlows {
 
         @Override
@@ -132,7 +132,7 @@ final class Rig {
         engine.runOnce(now);
     }
 
-    /** Reports the interfaces in a text such as {@code eth0=2 eth1=3}. */
+    /** Tells the engine which network interfaces exist. The text lists names and indices: {@code eth0=2 eth1=3}. */
     void links(String text) {
         Map<String, Event.Link> links = new HashMap<>();
         Arrays.stream(text.trim().split(" +")).filter(word -> !word.isEmpty()).forEach(word -> {

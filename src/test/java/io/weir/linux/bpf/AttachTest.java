@@ -169,7 +169,7 @@ class AttachTest {
         assertThat(told.get(10, TimeUnit.SECONDS)).isTrue();
         CompletableFuture<Void> ended = CompletableFuture.runAsync(() -> {
             while (changes.await()) {
-                // Skip further events that the new address caused.
+                // Adding one address can cause several events. Ignore the rest of them.
             }
             changes.release();
         });
@@ -178,7 +178,7 @@ class AttachTest {
     }
 
     @Test
-    void closing_the_network_change_listener_succeeds_after_its_descriptors_were_released() throws Exception {
+    void closing_a_network_change_listener_does_not_fail_if_its_file_descriptors_are_already_closed() throws Exception {
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();

@@ -26,7 +26,7 @@ class OptionLayoutTest {
             """;
 
     @Test
-    void every_offset_matches_the_c_headers() {
+    void every_hard_coded_struct_offset_matches_the_c_headers() {
         List<String> expressions = new ArrayList<>();
         List<Integer> ours = new ArrayList<>();
         rows().forEach(row -> {

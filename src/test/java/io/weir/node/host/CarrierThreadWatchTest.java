@@ -32,7 +32,7 @@ class CarrierThreadWatchTest {
         assertThat(output).contains(waiters + " threads ended, and the parallelism is 2 again");
     }
 
-    /** Runs in its own JVM, because the deadlock stops all virtual threads. */
+    /** The deadlock scenario. It runs in a separate JVM, because the deadlock stops all virtual threads. */
     static final class Deadlock {
         static final Semaphore INITIALIZE = new Semaphore(0);
 

@@ -159,7 +159,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void totals_sum_all_connections_in_each_direction() {
+    void connection_statistics_sum_the_traffic_of_all_connections_per_direction() {
         track(1, 1);
         track(2, 2);
         assertThat(stats.connections()).isEqualTo(new ConnectionStats(2, 2, 20, 4, 400));
@@ -205,7 +205,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void statistics_are_switched_on_and_off() {
+    void statistics_can_be_enabled_and_disabled_at_run_time() {
         engine.tell(new Event.LinksChanged(Map.of())); // the engine needs the interface list before it starts
         operations.apply(new Desired(List.of(), Settings.DEFAULT));
         stats.enable(true);

@@ -46,7 +46,7 @@ class StoredRevisionsTest {
     private String allowing;
 
     @BeforeEach
-    void run_the_first_revision() throws IOException {
+    void store_the_first_configuration_revision() throws IOException {
         list = Files.writeString(directory.resolve("staff.txt"), STAFF + "\n");
         allowing = "{" + proxies(":allow {:file \"" + list + "\"}") + "}";
         file = Files.writeString(directory.resolve("weir.edn"), "{" + proxies("") + " :settings {:revisions true}}");
@@ -184,7 +184,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_missing_revision_directory_prevents_startup_even_if_the_last_revision_id_is_lost() throws IOException {
+    void a_missing_revision_directory_prevents_startup_even_if_the_running_marker_is_empty() throws IOException {
         Revision running = runWithList();
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);

@@ -55,7 +55,7 @@ final class Flow {
     final long[] packets = new long[2];
     final long[] bytes = new long[2];
     int bucket;
-    /** The flow's position in the eviction order. The lowest value goes first, but 0 means that it is never evicted. */
+    /** The flow's rank for eviction: flows with lower values are evicted first. 0 means never evicted. */
     long turn;
 
     Flow(Key key, int proxy, IpAddress address, int port, State state) {
@@ -108,7 +108,7 @@ final class Flow {
         flags = standing.flags;
     }
 
-    /** Data after an RST shows that the RST was forged, so the flow is open again. */
+    /** Reopens a flow that was reset. Called when more data arrives, which shows that the RST was forged. */
     void revive() {
         if ((flags & RESET) != 0 && (flags & (FIN_CLIENT | FIN_TARGET)) != (FIN_CLIENT | FIN_TARGET)) {
             flags &= ~(RESET | OVER);
