@@ -18,7 +18,7 @@
  * stored. The entry survives restarts.
  */
 struct shadow_owner {
-	__u64 table;   /* the id that the peer reports for its flow table; 0: not known */
+	__u64 table;   /* the id that the peer reports for its flow table, or 0 if unknown */
 	__u8 name[64]; /* the peer's name, padded with zeros; empty if this element is unused */
 };
 WEIR_ASSERT_SIZE(struct shadow_owner, 72);
@@ -27,7 +27,7 @@ WEIR_ASSERT_SIZE(struct shadow_owner, 72);
 struct shadow_state {
 	__s64 all;
 	__s64 owned[SHADOW_OWNERS];
-	__u32 jiffies; /* the time of the last run of weir_order; user space uses it as a clock, because it cannot read jiffies */
+	__u32 jiffies; /* when the BPF program weir_order last ran; user space cannot read jiffies, so it uses this */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct shadow_state, 2064);
@@ -37,7 +37,7 @@ enum order_work {
 	ORDER_PUT = 1,	   /* stores a replica of a peer's flow (FLOW_SHADOWED) */
 	ORDER_REMOVE = 2,  /* removes the replica of a peer's flow that has ended */
 	ORDER_CLAIM = 3,   /* turns the replica of a dead peer's flow into this node's own flow */
-	ORDER_TURN = 4,    /* changes the owner of a replicated flow to another peer that has reported the same flow */
+	ORDER_TURN = 4,    /* reassigns a replica to another peer, which has reported the same flow */
 	ORDER_END = 5,	   /* ends one of this node's flows at an operator's request */
 	ORDER_ADOPT = 6,   /* during an upgrade, inserts a flow that was copied from the old flow table */
 	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h; the command's flow is ignored */
@@ -46,7 +46,7 @@ enum order_work {
 enum order_result {
 	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* this node keeps its own flow; ORDER_CLAIM then removes the replica of the peer's flow */
+	ORDER_KEPT = 2,    /* this node keeps the flow that it already has; ORDER_CLAIM then removes the peer's replica */
 	ORDER_REFUSED = 3, /* the table has no space for the flow; ORDER_CLAIM then leaves the replica in place */
 	ORDER_UNKNOWN = 4, /* this node does not have the flow's target, so the replica is stored but cannot be taken over */
 	ORDER_OUTDATED = 5, /* the flow was not stored, because another peer owns a newer connection from the same client port */
@@ -69,15 +69,15 @@ struct flow_order {
 	__u8 work;     /* enum order_work */
 	__u8 result;   /* enum order_result, written by the program */
 	__u8 heir;     /* for ORDER_TURN: the peer that becomes the flow's owner */
-	__u8 scales;   /* this field and the next three are copies of the fields in struct flow */
+	__u8 scales;   /* scales, source_port, source and mode are copied from struct flow */
 	__be16 source_port;
 	__u8 source;
 	__u8 mode;
 	/* Only ORDER_ADOPT uses the fields below, unless a field's comment names other commands. */
 	__u8 state;
 	/*
-	 * Bits of enum flow_flag. Every command uses FLOW_CLOSE_FLAGS. ORDER_REMOVE also uses FLOW_DELETED.
-	 * ORDER_ADOPT uses all bits.
+	 * Bits of enum flow_flag. Every command reads the FLOW_CLOSE_FLAGS bits. ORDER_REMOVE also reads FLOW_DELETED,
+	 * and ORDER_ADOPT reads all bits.
 	 */
 	__u8 flags;
 	__u8 answered;
@@ -85,10 +85,10 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* flow.sequence_offset of a SYN-proxied flow; used by all commands */
+		__u32 sequence_offset; /* for MODE_SPLICED (SNI routing): flow.sequence_offset; used by all commands */
 	};
 	__u32 first_sequence; /* for a half-open flow: the sequence number of the client's first byte, see mode/proxy_protocol.h */
-	struct tunnel tunnel; /* the value of flow.tunnel; used by all commands */
+	struct tunnel tunnel; /* copied from flow.tunnel; used by all commands */
 	__u64 packets[2]; /* indexed by enum direction */
 	__u64 bytes[2];
 };

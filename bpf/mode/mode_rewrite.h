@@ -10,15 +10,15 @@
 #include "mode/splice.h"
 #include "packet/cross_family.h"
 
-/* Returns a flow's forwarding mode (NAT, full NAT or DSR) and MODE_CROSS_FAMILY, without other option bits. */
+/* Returns a flow's forwarding mode (NAT, full NAT or DSR) and its MODE_CROSS_FAMILY bit. Other bits are masked out. */
 static __always_inline enum flow_mode base_mode(const struct flow *flow)
 {
 	return flow->mode & (MODE_FULL_NAT | MODE_DSR | MODE_CROSS_FAMILY);
 }
 
 /*
- * Fills in a rewrite, except for its next hop. The addresses parameter is read only if the client or the target is
- * IPv6. mode is the flow's base_mode(), which the fast path passes as a constant.
+ * Fills in a rewrite, except for its next hop. "addresses" is read only if the client or the target is IPv6. "mode"
+ * must be base_mode(flow); it is a parameter so that the fast path can pass a constant.
  */
 static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
@@ -32,7 +32,7 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		.sequence_offset = flow->sequence_offset,
 		.scales = flow->scales,
 	};
-	/* A cross-family flow stores all addresses in IPv6 size. Its IPv4 addresses are padded with zeros. */
+	/* A flow that translates between IPv4 and IPv6 stores all addresses as 16 bytes, padding IPv4 with zeros. */
 	if (mode & MODE_CROSS_FAMILY)
 		family = FAMILY_V6;
 	if (mode == MODE_DSR)
@@ -44,8 +44,8 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 }
 
 /*
- * The fast path's version of mode_rewrite(), for a record in the flow table. The destination of a full-NAT reply equals
- * the flow's translated source address and port. So this function reads them from the packet, which saves a map lookup.
+ * The fast path's version of mode_rewrite(), for a record in the flow table. For a full-NAT reply, it saves the map
+ * lookup of the flow's source NAT address and port: they are the destination of the reply, so it reads them from there.
  */
 static __always_inline void mode_rewrite_fast(struct rewrite *rewrite, const struct flow *flow,
 					      const struct packet *packet, enum direction direction,
@@ -76,9 +76,9 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a value computed from all flow fields that mode_rewrite() has read without a lock. Pass the value to
- * flow_is_unchanged(), which checks that the flow record was not reused meanwhile. The data dependency keeps the CPU
- * from running that check before it has read the fields.
+ * Orders memory reads by creating a data dependency. mode_rewrite() reads flow fields without a lock, and
+ * flow_is_unchanged() then checks that the record was not reused meanwhile. This function returns a value computed from
+ * all those fields. Passing that value to flow_is_unchanged() keeps the CPU from running the check before the reads.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
@@ -102,8 +102,8 @@ static __always_inline __u32 mode_translate_syn(hook_context *context, const str
 }
 
 /*
- * Applies the mode's changes other than addresses and ports, such as sequence numbers and TCP options. Returns the
- * checksum delta.
+ * Applies the packet changes that the flow's mode needs in addition to addresses and ports, such as adjusting sequence
+ * numbers and TCP options. Returns the checksum delta.
  */
 __noinline int mode_translate(hook_context *context, struct scratch *scratch)
 {
@@ -171,7 +171,7 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 
 	if (mode_keeps_addresses(scratch->rewrite.mode))
 		return !routed || mode_forward(context, scratch);
-	/* Check the mode first, because a call costs about 15 ns on processors that need return thunks. */
+	/* Skip the call if the mode does not need it: with return thunks, a call costs about 15 ns. */
 	if (scratch->rewrite.mode & (MODE_SPLICED | MODE_PROXY | MODE_NO_TIMESTAMPS))
 		delta = mode_translate(context, scratch);
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
@@ -195,9 +195,9 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 }
 
 /*
- * Whether an ICMP error may report this path MTU. to_target is true for an error sent to the target, and false for an
- * error sent to the client. See SHARED_MTU_MIN for why a full-NAT target is not sent small MTUs. With
- * MODE_CROSS_FAMILY, any MTU may be reported, because the IPv6 side never goes below its minimum MTU.
+ * Whether an ICMP error may report this path MTU to the target (if to_target is true) or to the client. A full-NAT
+ * target is not sent an MTU below SHARED_MTU_MIN, because it would apply that MTU to all clients that share the source
+ * address. MODE_CROSS_FAMILY is exempt, because the IPv6 side never goes below IPv6's minimum MTU.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
@@ -206,8 +206,8 @@ static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, b
 }
 
 /*
- * Whether this listener's ICMP errors can be forwarded without a flow record, by hashing to select the target. This is
- * the case with direct server return.
+ * Whether ICMP errors for this listener can be forwarded without a flow record. With direct server return they can,
+ * because the target is selected by hashing.
  */
 static __always_inline bool mode_needs_no_record(const struct service *service)
 {
@@ -222,7 +222,7 @@ static __always_inline __u32 mode_translate_quote(hook_context *context, const s
 	       header_shift_quote(context, quote, rewrite);
 }
 
-/* Adapts the flow's rewrite for the outer IP header of an ICMP error. */
+/* Adapts a flow's rewrite so that it applies to the outer IP header of an ICMP error about that flow. */
 static __always_inline void mode_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
 					      const struct quote *quote)
 {

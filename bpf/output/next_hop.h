@@ -72,8 +72,8 @@ static __always_inline bool is_mac(const __u8 *mac)
 }
 
 /*
- * Stores the result of a route lookup in *hop. The MAC is checked too, because kernels before March 2023 report success
- * even if the neighbour has no MAC.
+ * Stores the result of a route lookup in *hop. Even after a successful lookup the MAC address must be checked, because
+ * kernels from before March 2023 report success for a neighbour that has no MAC address.
  */
 static __always_inline void hop_from_fib(hook_context *context, struct hop *hop, const struct bpf_fib_lookup *fib,
 					 bool is_resolved)
@@ -90,7 +90,7 @@ static __always_inline void hop_from_fib(hook_context *context, struct hop *hop,
 	hop->generation--; /* makes the hop stale, so the next packet looks it up again */
 }
 
-/* Returns the address family of the outgoing packet, which with a tunnel is that of the outer header. */
+/* Returns the address family of the outgoing packet. For a tunnelled packet, this is the outer header's family. */
 static __always_inline __u8 family_after(const struct packet *packet, const struct rewrite *rewrite)
 {
 	if (rewrite->mode & MODE_CROSS_FAMILY)
@@ -135,10 +135,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether a packet's source will be an address of this host after the rewrite. The map own_addresses is checked first.
- * That map can be stale, because it is not updated while the daemon is stopped. So the routing table is checked too.
- * The route lookup gives the same result for a local address and for an address without a route, so both count as
- * local.
+ * Whether a packet's source will be an address of this host after the rewrite. Checks the own_addresses map first, and
+ * then the routing table, because the map is not updated while the daemon is stopped. A route lookup cannot distinguish
+ * a local address from an unroutable one, so both count as local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -245,15 +244,15 @@ static __always_inline void hop_leave_room(hook_context *context, struct scratch
 		scratch->rewrite.hop.mtu -= tunnel_overhead(scratch->rewrite.tunnel);
 }
 
-/* Sets the next hop for a client's packet, from the target's cached hop if that is fresh. */
+/* Sets the next hop for a packet from the client. Uses the target's cached hop if it is fresh. */
 static __always_inline void route_to_target(hook_context *context, struct scratch *scratch,
 					    const struct settings *settings)
 {
 	struct target_counters *counters = counters_of(scratch->rewrite.target);
 
 	/*
-	 * The cache may hold a failed route lookup (HOP_STACK). The incoming interface may have caused the failure, so
-	 * that result is reused only for packets that arrive on the same interface.
+	 * The cached hop may be a failed route lookup (HOP_STACK). A failure can depend on the incoming interface, so a
+	 * cached failure is reused only for packets from the same interface.
 	 */
 	if (counters && target_hop_is_fresh(counters, settings, jiffies()) &&
 	    (counters->hop.interface != HOP_STACK || counters->hop_arrival == scratch->packet.interface)) {
@@ -331,7 +330,8 @@ static __always_inline void client_hop_store(struct flow *flow, __u64 word, cons
 }
 
 /*
- * Sets the next hop in the rewrite of a reply. Does nothing at egress, where the kernel has already routed the packet.
+ * Sets the next hop towards the client in scratch->rewrite, for a reply packet. Does nothing at egress, where the
+ * kernel has already routed the packet.
  */
 static __always_inline void route_to_client(hook_context *context, struct scratch *scratch, struct flow *flow,
 					    __u64 word, const struct settings *settings)

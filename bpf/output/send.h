@@ -53,8 +53,9 @@ __noinline int send_link_local(struct rewrite *rewrite)
 }
 
 /*
- * Sends to a neighbour whose MAC the kernel resolves. The next hop is given explicitly. Otherwise the kernel would
- * route the packet as a locally generated one, to which other routing rules may apply.
+ * Sends a packet to a neighbour whose MAC address the kernel must resolve. The next hop is passed to the kernel
+ * explicitly. Without it, the kernel would route the packet as if it were locally generated, and might apply different
+ * routing rules.
  */
 __noinline int send_to_neighbour(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -67,7 +68,7 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 	fib_parameters(&fib, packet, rewrite);
 	result = fib_lookup(context, &fib);
 	if (result != BPF_FIB_LKUP_RET_SUCCESS && result != BPF_FIB_LKUP_RET_NO_NEIGH) {
-		count_reason(REASON_NO_ROUTE); /* the route was removed since the first lookup */
+		count_reason(REASON_NO_ROUTE); /* the route was removed after the packet's earlier route lookup */
 		return rewrite->mode & MODE_CROSS_FAMILY ? TC_ACT_SHOT : TC_ACT_UNSPEC;
 	}
 	next.nh_family = fib.family;
@@ -79,10 +80,11 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
  * Whether a packet for this host must be redirected to the loopback interface, because Linux would refuse it on any
  * other interface. There are three cases:
  *
- * - The destination is ::1. IPv6 has no route_localnet (RFC 4291 section 2.5.3).
- * - The source is one of this host's addresses. A reply to a client on this host has the VIP as its source. A packet of
- *   a peer's flow to a server on this host can have a local full-NAT address as its source.
- * - The packet has changed its address family. It may still have a route of the old family, which a redirect removes.
+ * - The destination is ::1. IPv6 has no equivalent of route_localnet (RFC 4291 section 2.5.3).
+ * - The source is one of this host's addresses. This happens for a reply to a local client, whose source is the VIP.
+ *   It can also happen when a peer's full-NAT flow goes to a local server and uses a local source address.
+ * - The packet was translated between IPv4 and IPv6. The kernel may have attached a route of the old family to the
+ *   packet, and a redirect removes that route.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -113,8 +115,8 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 
 /*
  * Whether other fragments of this datagram may be too large for the next hop. If so, all fragments must go through the
- * stack, even the small ones. With conntrack, the kernel reassembles a datagram before fragmenting it again, so it
- * would wait in vain for a fragment that had bypassed the stack.
+ * kernel's stack, even the small ones. The reason is that conntrack reassembles a datagram before it is fragmented
+ * again, and reassembly cannot finish if one fragment has bypassed the stack.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {
@@ -143,19 +145,19 @@ __noinline enum reason obstacle_of(hook_context *context, struct packet *packet,
 	return rewrite->direction == DIRECTION_REPLY ? reply_obstacle(packet, rewrite, hop, obstacle) : obstacle;
 }
 
-/* Whether this program forwards the packet itself. Then it decrements the TTL and writes the MACs, as a router does. */
+/* Whether this program routes the packet itself, which means decrementing the TTL and writing the MAC addresses. */
 static __always_inline bool is_routed(const struct packet *packet, enum reason obstacle)
 {
 	return !packet->egress && (!obstacle || needs_neighbour_lookup(obstacle));
 }
 
-/* Removes the VLAN tag of a packet that is forwarded. The outgoing interface adds its own, if it has one. */
+/* Removes the VLAN tag from a forwarded packet. If the outgoing interface is a VLAN, it adds its own tag. */
 static __always_inline bool pop_vlan_tag(hook_context *context, const struct packet *packet)
 {
 	return !(packet->flags & PACKET_VLAN) || !bpf_skb_vlan_pop(context);
 }
 
-/* Returns the verdict for a translated packet. */
+/* Redirects a translated packet or passes it to the stack, and returns the TC verdict. */
 static __always_inline int tc_send(hook_context *context, struct packet *packet, struct rewrite *rewrite,
 				   enum reason obstacle)
 {

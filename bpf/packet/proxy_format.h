@@ -118,8 +118,8 @@ static __always_inline __u32 append_v2(struct answer *answer, __u32 at, const st
 	const bool v4 = entry->flow.family == FAMILY_V4;
 
 	/*
-	 * These 16 bytes hold the signature, version 2 with the command PROXY, the family with the protocol TCP, and
-	 * the length of the rest.
+	 * The first 16 bytes of a version 2 header are: the signature (12 bytes), the version and the PROXY command
+	 * (1), the address family and TCP (1), and the length of the remaining header (2).
 	 */
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x0d0a0d0a000d0a51) }, 8);
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(v4 ? 0x5549540a2111000c : 0x5549540a21210024) }, 8);
@@ -130,7 +130,10 @@ static __always_inline __u32 append_v2(struct answer *answer, __u32 at, const st
 	return append(answer, append(answer, at, &entry->flow.client_port, 2), &entry->flow.vip_port, 2);
 }
 
-/* Writes a flow's PROXY header at an offset, and returns its length. Zeros are appended as padding for the checksum. */
+/*
+ * Writes a flow's PROXY header at offset "at", and returns its length. Four zero bytes follow the header, as padding
+ * for the checksum calculation.
+ */
 __noinline int proxy_header_write(struct flow_entry *entry, __u32 at)
 {
 	struct answer *answer = answer_find();

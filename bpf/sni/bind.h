@@ -60,7 +60,7 @@ enum bind_step {
 	BIND_BALANCE, /* run the packet through the normal pipeline, balance() */
 };
 
-#define READING_SECONDS 10 /* the minimum of reading_timeout(), the time allowed for sending the server name */
+#define READING_SECONDS 10 /* the minimum time that a client gets to send the server name; see reading_timeout() */
 #define REMAINDER_SECONDS 7 /* added to hello->timeout, so that a client can finish a ClientHello that began late */
 #define REPLAYS_A_SECOND 5 /* buffered bytes are first retransmitted after 1/5 s = 200 ms, Linux's minimum RTO */
 
@@ -70,7 +70,7 @@ static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, e
 	return BIND_DROP;
 }
 
-/* Drops a packet that has been fully processed. */
+/* Drops a packet that the SNI handshake code has consumed. This is not an error. */
 static __always_inline enum bind_step bind_consume(struct hello_scratch *binding)
 {
 	return bind_drop(binding, REASON_HELLO_TAKEN);
@@ -82,7 +82,7 @@ static __always_inline enum bind_step bind_answer(struct hello_scratch *binding,
 	return BIND_ANSWER;
 }
 
-/* Answers the packet with an RST that its sender accepts. */
+/* Answers with an RST. Its sequence number is the packet's acknowledgment number, so that the sender accepts it. */
 static __always_inline enum bind_step bind_reset(struct hello_scratch *binding, enum reason reason)
 {
 	binding->out = (struct segment){ .sequence = binding->in.acknowledgment, .flags = TCP_RST };
@@ -119,7 +119,7 @@ static __always_inline void hello_enter(struct hello *hello, enum stage stage)
 	hello->tries = 0;
 }
 
-/* Sets the retransmission timer. The interval doubles with each try, but is cut short at the handshake timeout. */
+/* Sets the retransmission timer. The interval doubles with each try, but never extends past the handshake timeout. */
 static __always_inline void hello_back_off(struct hello *hello, __u32 initial, const struct settings *settings)
 {
 	__u32 now = jiffies(), left = elapsed(now, hello->since + settings->syn_timeout);
@@ -128,8 +128,8 @@ static __always_inline void hello_back_off(struct hello *hello, __u32 initial, c
 }
 
 /*
- * Ends an earlier connection with the same addresses and ports as the entry, if the flow table still has one. This is
- * safe: the client has returned a valid SYN cookie, which proves that it has opened a new connection.
+ * Ends an earlier connection with the same addresses and ports as "entry", if the flow table still has one. A spoofed
+ * packet cannot cause this, because the client has already proved its new connection with a valid SYN cookie.
  */
 static __always_inline void end_previous_flow(struct hello *hello, struct flow_entry *entry)
 {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * client KIND NAME ADDRESS PORT CONNECTIONS MILLISECONDS: runs CONNECTIONS concurrent handshakes in one thread, and
- * prints the results as JSON. A handshake lasts from connect() until the server confirms it with one byte.
+ * Usage: client KIND NAME ADDRESS PORT CONNECTIONS MILLISECONDS
+ *
+ * Runs CONNECTIONS concurrent TLS handshakes in one thread, and prints the results as JSON. A handshake lasts from
+ * connect() until the server confirms it with one byte.
  */
 #include "talk.h"
 #include <errno.h>
@@ -92,7 +94,7 @@ static enum progress go_on(struct talk *talk, double until)
 }
 
 /*
- * Keeps "connections" connections in progress until the time "until". If "connections" is 0, this function opens no new
+ * Keeps the given number of connections in progress until the time "until". If the number is 0, opens no new
  * connection, and returns as soon as the current ones have ended.
  */
 static void run(int connections, double until)
@@ -132,8 +134,8 @@ static void measure(int connections, double seconds)
 	handshakes = bytes = 0;
 	run(connections, began + seconds);
 	/*
-	 * Let the pending handshakes finish. Their CPU time is already part of the measurement, so they must be counted
-	 * too. Keep the wait short: it adds to the measured time, so a stalled handshake would lower the rate.
+	 * Let the pending handshakes finish, so that they are counted: their CPU time is already in the measurement.
+	 * Wait only briefly, because the wait adds to the measured time and a stalled handshake would lower the rate.
 	 */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* server KIND PORT...: answers TLS handshakes in one thread, until the process is killed. */
+/* Usage: server KIND PORT... Answers TLS handshakes in one thread, until the process is killed. */
 #define _GNU_SOURCE
 #include "talk.h"
 #include <errno.h>
@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 /*
- * Opens a listening socket and adds it to the epoll set. The event loop recognizes a listening socket by is_server
- * being false in its struct talk (the per-socket state).
+ * Opens a listening socket and adds it to the epoll set. Its per-socket state (struct talk) has is_server set to false,
+ * which is how the event loop tells it from an accepted connection.
  */
 static void listen_on(const char *port, int poll)
 {

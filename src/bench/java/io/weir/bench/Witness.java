@@ -34,7 +34,10 @@ final class Witness implements AutoCloseable {
         return services.lookup(service(address), ServiceAbi.Service.LAYOUT.allocate(arena));
     }
 
-    /** Returns the offset of a listener's default Maglev table. The offset changes with the targets or weights. */
+    /**
+     * Returns the offset of a listener's default Maglev table. A change of targets or weights moves the table, so a new
+     * offset shows that the change has reached the data path.
+     */
     long slots(String address) {
         return slices.readLong(2 * ServiceAbi.Service.GROUP.getInt(known(address)), 0);
     }

@@ -36,7 +36,6 @@ public final class CliJson {
         return MAPPER.valueToTree(view).toString();
     }
 
-    /** Converts an object to maps, lists and plain values. */
     public static Map<?, ?> map(JsonNode object) {
         return MAPPER.convertValue(object, Map.class);
     }

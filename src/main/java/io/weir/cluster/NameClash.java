@@ -15,8 +15,8 @@ final class NameClash {
     private static final Logger LOG = LoggerFactory.getLogger(NameClash.class);
 
     /**
-     * Start times that differ by less than this count as equal, because network delay distorts the age that a peer
-     * reports. In that case, the node with the lower boot id stays in the cluster.
+     * If two nodes have the same name, the older one stays. Ages that differ by less than this count as equal, because
+     * network delay distorts the age that a peer reports. On a tie, the node with the lower boot id stays.
      */
     private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
 
@@ -25,7 +25,7 @@ final class NameClash {
 
     private volatile Optional<PeerAddress> older = Optional.empty();
 
-    /** Whether this node must leave the cluster because an older node has its name. Returns true at most once. */
+    /** Whether this node must leave the cluster because an older node has the same name. True at most once. */
     synchronized boolean mustLeave(Identity self, Identity other) {
         Duration lead = other.age().minus(self.age());
         boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0

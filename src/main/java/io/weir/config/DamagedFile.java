@@ -29,10 +29,10 @@ public final class DamagedFile {
 
     private DamagedFile() {}
 
-    /** Returns the valid values of {@code :pin-path} and {@code :admin-api}; empty if the file is unreadable. */
+    /** Salvages {@code :pin-path} and {@code :admin-api} from an invalid file; empty if the file is unreadable. */
     public static Optional<NodeLocation> location(Path file) {
         if (!Files.isRegularFile(file)) {
-            return Optional.empty(); // it may be a pipe, whose content the caller has already consumed
+            return Optional.empty(); // the file may be a pipe that the caller has already read
         }
         try (InputStream stream = Files.newInputStream(file)) {
             return Optional.of(location(SavedText.decodeLeniently(stream.readNBytes(ConfigFile.MAX_BYTES))));
@@ -100,7 +100,7 @@ public final class DamagedFile {
         return key < 0 ? List.of() : tokens.subList(key + 1, end(tokens, key + 1));
     }
 
-    /** Returns the index of the token after the value at {@code begin}. An unclosed bracket extends to the end. */
+    /** Returns the index just after the value that starts at {@code begin}, or the list's size if it is unclosed. */
     private static int end(List<String> tokens, int begin) {
         int depth = 0;
         for (int at = begin; at < tokens.size(); at++) {

@@ -36,7 +36,7 @@ final class ChangesWriter {
     static final int TUNNEL = 16;
     static final int CLOSE_FLAGS = 32;
 
-    /** The maximum frame size, which all versions accept. A peer needs about 10 ms to apply a full frame. */
+    /** The maximum frame size. Every Weir version accepts it. A peer needs about 10 ms to apply a full frame. */
     static final int LIMIT = PeerLink.MAX_FRAME;
 
     private static final int MAX_FLOWS = 65_535;
@@ -47,7 +47,7 @@ final class ChangesWriter {
     private final ByteBuffer targetBytes = ByteBuffer.allocate(LIMIT);
     private final ByteBuffer flowBytes = ByteBuffer.allocate(LIMIT);
 
-    // These lambdas are created once, because allocating them per flow would cost more than writing the flow.
+    // Create these lambdas only once. Allocating them for each flow would cost more than encoding the flow.
     private final Consumer<Listener> writeListener = this::write;
     private final Consumer<Endpoint> writeTarget = this::write;
 
@@ -57,7 +57,7 @@ final class ChangesWriter {
     /** The fields that all flows of a listener share. */
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
 
-        // Implemented by hand: this runs for every flow, and generated record methods are slow without the C2 JIT.
+        // Hand-written because it runs for every flow, and a record's generated equals() is slow without the C2 JIT.
         @Override
         public boolean equals(Object other) {
             return other instanceof Listener that

@@ -9,18 +9,18 @@ import java.util.Arrays;
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
  * shared secret, so that clients cannot choose addresses and ports that collide.
  *
- * <p>The top 45 bits hash the protocol, client and VIP, and identify the flow. The top ten bits select its bucket. The
- * next 18 bits hash the target, the forwarding details and the top 45 bits. Including the top 45 bits ensures that a
- * bucket's checksum changes if two flows swap targets. The lowest bit is zero, and callers may use it.
+ * <p>The top 45 bits are the flow's identity: a hash of protocol, client and VIP. Their top ten bits select the flow's
+ * bucket. The next 18 bits hash the target, the forwarding details and the identity. Because they include the identity,
+ * a bucket's checksum changes if two flows swap targets. The lowest bit is zero, and callers may use it.
  *
- * <p>With a million flows, the chance that any two have the same top 45 bits is 1 in 64. Those two flows are then
+ * <p>With a million flows, the chance that any two have the same identity is 1 in 64. Those two flows are then
  * replicated as one.
  */
 final class FlowFingerprint {
 
     static final int BUCKETS = 1024;
 
-    /** The number of low bits in a flow's hash that do not identify the flow. They hash its target and options. */
+    /** The number of low bits in a flow's hash that cover its target and options, rather than its identity. */
     private static final int REST_BITS = 19;
 
     private static final long REST = (1 << REST_BITS) - 1;
@@ -44,8 +44,8 @@ final class FlowFingerprint {
     }
 
     /**
-     * Returns the hash input for the sequence offset and window scales of a spliced (SNI-routed) flow. The low 16 bits
-     * stay free for the target's port. Returns 0 for other flows, so that they hash as in older versions.
+     * Packs the sequence offset and window scales of an SNI-routed flow into a hash input, leaving the low 16 bits for
+     * the target's port. Returns 0 for other flows, so that their hashes match those of older Weir versions.
      */
     private static long splice(FlowRecord flow) {
         return flow.splice()
@@ -53,7 +53,7 @@ final class FlowFingerprint {
                 .orElse(0L);
     }
 
-    /** Returns the hash input for source NAT or DSR. It is 0 for plain NAT, to match the hashes of older versions. */
+    /** Returns the hash input for source NAT or DSR. Plain NAT gives 0, so its hashes match older Weir versions. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn way = flow.directReturn().get();

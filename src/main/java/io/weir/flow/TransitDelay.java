@@ -2,14 +2,13 @@ package io.weir.flow;
 
 /**
  * Estimates a frame's network delay. The offset between the sender's clock and ours is unknown, so the delay is
- * measured relative to the fastest frame so far. To allow for clock drift, that baseline is raised by 1 ms every 10
- * seconds.
+ * measured relative to the fastest frame so far. That baseline rises by 1 ms every 10 s, to allow for clock drift.
  */
 final class TransitDelay {
 
     /**
-     * Delays below this threshold are not added to a flow's age, to avoid copying every flow record. The data path
-     * tolerates an error of 500 ms when it compares ages to identify a connection.
+     * Smaller delays are not added to a flow's age, because adjusting the age requires copying the flow record. The
+     * error is harmless: the data path tolerates 500 ms when it compares ages to identify a connection.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

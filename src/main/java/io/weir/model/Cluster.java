@@ -103,7 +103,7 @@ public record Cluster(
 
         public static final Sync DEFAULT = new Sync(true, true, true, true, OptionalInt.empty());
 
-        /** The minimum number of nodes that check each target. One is too few, as it could be faulty or go down. */
+        /** Each target needs at least two health-checking nodes, because a single one could be faulty or go down. */
         public static final int FEWEST_CHECKERS = 2;
 
         public Sync {
@@ -144,7 +144,7 @@ public record Cluster(
         }
     }
 
-    /** Whether the bind address is configured or detected. Stored with the seed list (see {@link AnnotatedList}). */
+    /** Whether the bind address is configured or detected. The seed list, an {@link AnnotatedList}, carries it. */
     private enum Binding {
         AS_WRITTEN,
         AUTO

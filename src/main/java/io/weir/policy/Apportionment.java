@@ -28,7 +28,8 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // A zero weight never gets a leftover unit, because there are fewer such units than nonzero remainders.
+        // The largest remainders get the leftover units. A zero weight has remainder 0 and never gets a unit, because
+        // there are always more nonzero remainders than leftover units.
         IntStream.range(0, weights.length)
                 .boxed()
                 .sorted((a, b) -> Long.compare(remainders[b], remainders[a])) // stable: ties keep their order

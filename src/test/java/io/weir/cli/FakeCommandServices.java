@@ -61,7 +61,7 @@ public final class FakeCommandServices implements CommandServices {
         return Map.of();
     }
 
-    /** The simulated user's answer to every prompt. Empty means that there is no terminal. */
+    /** The simulated user's answer to every prompt. An empty Optional simulates having no terminal. */
     public Optional<String> answer = Optional.empty();
 
     public String asked = "";
@@ -260,7 +260,10 @@ public final class FakeCommandServices implements CommandServices {
 
     public String token = "";
 
-    /** The reply to a join: the peer's keyring, a NUL, and its configuration file. Empty if the peer is unreachable. */
+    /**
+     * The peer's reply to a cluster join: its keyring, a NUL byte, and its configuration file. An empty Optional
+     * simulates an unreachable peer.
+     */
     public Optional<String> welcome = Optional.empty();
 
     @Override

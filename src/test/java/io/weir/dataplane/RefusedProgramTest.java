@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Uses XDP programs that the verifier refuses, because they read a packet without a bounds check. */
+/** Tests how Weir handles XDP programs that the verifier refuses. They read a packet without a bounds check. */
 @KernelTest
 class RefusedProgramTest {
 
@@ -44,7 +44,7 @@ class RefusedProgramTest {
             """);
 
     @Test
-    void auto_mode_falls_back_to_tc_and_reports_the_verifier_error() {
+    void automatic_attach_mode_falls_back_to_tc_and_reports_the_xdp_verifier_error() {
         NetworkLink card = new NetworkLink(
                 2,
                 "eth0",

@@ -7,7 +7,7 @@ import io.weir.model.Endpoint;
 import java.util.List;
 import java.util.Optional;
 
-/** Opens a target's circuit manually, then closes it so that the target's weight returns gradually. */
+/** Opens a target's circuit breaker manually, then closes the breaker so that the weight returns gradually. */
 public final class CircuitsExample {
 
     private CircuitsExample() {}

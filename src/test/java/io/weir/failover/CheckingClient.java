@@ -33,7 +33,7 @@ public final class CheckingClient implements AutoCloseable {
         List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + rack.path(Rack.CLIENT), "--"));
         words.addAll(Ahead.java(Connections.class));
         try {
-            // the process ends when its input is closed
+            // The client process exits by itself when its standard input is closed.
             return new CheckingClient(new ProcessBuilder(words)
                     .redirectError(ProcessBuilder.Redirect.INHERIT)
                     .start());
@@ -62,7 +62,7 @@ public final class CheckingClient implements AutoCloseable {
         ask("mark");
     }
 
-    /** Records when the failure under test occurred. The results include all connections established before then. */
+    /** Records when the failure under test occurred. The results cover all connections established before that time. */
     public void struck(Instant time) {
         ask("struck " + time);
     }

@@ -34,8 +34,8 @@ import java.util.stream.Collectors;
 public final class Connections {
 
     /**
-     * The number of connections that are opened at once. A host can accept only a limited number of simultaneous
-     * handshakes.
+     * The number of handshakes that the client starts at once. It is small, because the server can accept only a
+     * limited number of simultaneous handshakes.
      */
     private static final int AT_ONCE = 8;
 
@@ -180,7 +180,8 @@ public final class Connections {
         await("the connections are established", TIMEOUT, () -> {
             return vacant.isEmpty() && held.stream().allMatch(Talk::isSettled);
         });
-        // Report failed connections now, because a measurement counts only those that are open when it begins.
+        // Report failed connections now. The measurement would miss them, because it counts only the connections that
+        // are open when it begins.
         Map<String, Long> failures = order(() -> held.stream()
                 .flatMap(talk -> talk.failure().stream())
                 .collect(Collectors.groupingBy(reason -> reason, Collectors.counting())));

@@ -37,9 +37,9 @@ public final class Drill implements AutoCloseable {
     private int burst;
 
     /**
-     * The measured effect of one event.
+     * The measured effect of one event, such as a node failure.
      *
-     * @param movedMillis the time until another node had the VIP; NaN if the VIP should not move
+     * @param movedMillis the time until another node had the VIP; NaN if the event should not move the VIP
      * @param lost the number of retransmitted packets
      */
     public record Result(double movedMillis, long lost, Outcome outcome) {}
@@ -145,7 +145,7 @@ public final class Drill implements AutoCloseable {
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);
-        if (burst == 0 && before > each) { // warms up the JIT compilers of client and server
+        if (burst == 0 && before > each) { // on the first call, run a burst to warm up both JVMs
             client.openEach(before);
             LockSupport.parkNanos(CALM.toNanos());
         }
@@ -155,7 +155,7 @@ public final class Drill implements AutoCloseable {
         LockSupport.parkNanos(CALM.toNanos());
     }
 
-    /** Starts a measurement. If a burst is configured, first opens connections at the burst rate for one second. */
+    /** Starts a measurement. If a burst rate is set, the client first opens connections at that rate for a second. */
     private void mark() {
         if (burst > perSecond) {
             client.openEach(burst);
@@ -190,8 +190,8 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Returns the node that has the VIP now. It may not be the first one that took it: if two nodes take the VIP at the
-     * same time, one of them releases it again.
+     * Returns the node that has the VIP now. This may differ from {@code first}, the first node to take the VIP: if two
+     * nodes take it at the same time, one of them releases it again.
      */
     private Place holder(List<Place> among, Place first) {
         return among.stream().filter(rack::hasVip).findFirst().orElse(first);
@@ -214,7 +214,10 @@ public final class Drill implements AutoCloseable {
         };
     }
 
-    /** Runs an action that should not move the VIP, and measures the effect. {@code movedMillis} is NaN. */
+    /**
+     * Runs an action that should not move the VIP, and measures its effect on traffic. The result's {@code movedMillis}
+     * is always NaN.
+     */
     public Result watch(Duration watch, Runnable what) {
         long before = Resent.forNeed(rack);
         mark();
@@ -235,7 +238,7 @@ public final class Drill implements AutoCloseable {
         return watch(watch, () -> rack.spread(living().toArray(Place[]::new)));
     }
 
-    /** Switches from ECMP routing back to the VRRP master, and measures the effect. */
+    /** Makes the router send all traffic to the VRRP master again instead of using ECMP, and measures the effect. */
     public Result gather(Duration watch) {
         return watch(watch, rack::gather);
     }

@@ -40,7 +40,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void idle_connections_are_probed_only_after_a_new_peer_has_received_their_flows() {
+    void idle_connections_get_keepalive_probes_only_after_a_new_peer_has_received_their_flows() {
         nodes.run(Duration.ofSeconds(1));
         nodes.carry(one, 100);
         long before = one.tables.probeRequests;
@@ -91,7 +91,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void all_flows_are_resent_when_an_event_is_lost() {
+    void all_flows_are_resent_when_the_data_path_loses_a_flow_event() {
         nodes.carry(one, 100);
 
         one.tables.own.remove(SideBySide.key(3));
@@ -104,7 +104,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_digest_mismatch_resends_only_the_hash_bucket_that_differs() {
+    void a_digest_mismatch_resends_only_the_flows_in_the_hash_bucket_that_differs() {
         nodes.carry(one, 5_000);
         long before = nodes.status(one).peers().get(two.id).sentBytes();
 
@@ -116,7 +116,7 @@ class FlowExchangeTest {
         assertThat(two.exchange.isInSync()).isTrue();
         ReplicationStatus.Peer peer = nodes.status(one).peers().get(two.id);
         assertThat(peer.restarts()).isZero();
-        assertThat(peer.sentBytes() - before).isLessThan(20_000); // bucket checksums plus a few flows
+        assertThat(peer.sentBytes() - before).isLessThan(20_000); // only bucket checksums and a few flows
         assertThat(nodes.status(two).peers().get(one.id).repairs()).isEqualTo(1);
     }
 
@@ -154,7 +154,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_malformed_or_missing_frame_restarts_the_stream() {
+    void a_malformed_or_missing_frame_restarts_the_replication_stream() {
         for (byte[] broken : new byte[][] {{FlowFrameWriter.VERSION, 2, 3}, {}}) {
             nodes.damage = frame -> FlowFrameReader.read(frame) instanceof FlowFrame.Changes ? broken : frame;
             one.open(1);
@@ -183,7 +183,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void flows_are_requested_again_after_a_kernel_error() {
+    void a_node_requests_flows_from_its_peer_again_after_a_kernel_error_kept_it_from_storing_them() {
         nodes.run(Duration.ofSeconds(1));
         two.tables.fails = true;
         one.open(1);
@@ -274,7 +274,7 @@ class FlowExchangeTest {
     @Test
     void replication_recovers_from_a_link_that_broke_in_one_direction() {
         nodes.run(Duration.ofSeconds(1));
-        two.exchange.down(one.id); // drops the acknowledgements from node two to node one
+        two.exchange.down(one.id); // simulates losing node two's link for acknowledgements to node one
         one.open(1);
         nodes.run(Duration.ofMillis(10));
         assertThat(nodes.status(one).unprotected()).isEqualTo(1);
@@ -351,7 +351,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_that_waits_for_its_initial_sync_receives_progress_updates() {
+    void a_joining_node_receives_progress_updates_during_its_initial_flow_sync() {
         SideBySide cluster = new SideBySide();
         SideBySide.Node carrier = cluster.add("lb-1");
         IntStream.range(0, 20_000).forEach(carrier::open);

@@ -115,7 +115,7 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void the_thread_survives_a_failure_of_the_flow_table() {
+    void the_replication_thread_survives_a_failure_of_the_flow_table() {
         OwnFlows failing = new Carried(500, new CountDownLatch(0)) {
             private int walks;
 
@@ -135,7 +135,7 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void callers_do_not_block_after_the_thread_is_closed() {
+    void callers_do_not_block_after_the_replication_thread_is_closed() {
         ReplicationThread one = start(ONE, new NoFlows(), held);
         one.close();
 

@@ -82,7 +82,7 @@ abstract class DirectReturnCases {
             List.of(office.near, office.far).forEach(server -> server.run(script));
         }
         office.far.run(TunnelEnd.command("eth0", office.lab.file("unwrap.o")));
-        // Bind the servers to the VIP. UDP replies must come from the VIP, and their source is the bound address.
+        // Bind the servers to the VIP, so that their UDP replies have the VIP as the source address.
         for (String vip : Office.VIP.both()) {
             Backend.start(office.near, "near", new InetSocketAddress(vip, BY_MAC));
             TUNNELS.forEach(tunnel -> Backend.start(office.far, "far", new InetSocketAddress(vip, tunnel.port())));
@@ -96,7 +96,7 @@ abstract class DirectReturnCases {
     @BeforeParameterizedClassInvocation
     void switchTo(XdpMode next) {
         office.switchTo(next, SETTINGS);
-        if (next != XdpMode.NATIVE) { // the node is not running yet in the first mode, NATIVE
+        if (next != XdpMode.NATIVE) { // NATIVE is tested first, before the node has been started
             assertThat(health()).isEmpty();
         }
         office.client.usePorts(25_000 + 10_000 * next.ordinal(), 10_000);
@@ -206,7 +206,7 @@ abstract class DirectReturnCases {
 
     @Test
     @Order(3)
-    void health_checks_are_sent_to_the_VIP_and_so_detect_a_server_that_lacks_it() {
+    void dsr_health_checks_are_sent_to_the_VIP_and_detect_a_server_that_lacks_the_VIP() {
         Await.until(
                 "the checks have results",
                 () -> health().values().stream().noneMatch(health -> health.startsWith("unknown")));
@@ -240,7 +240,7 @@ abstract class DirectReturnCases {
                 .toList();
     }
 
-    /** For each proxy, the health status of its target followed by the target's JSON. */
+    /** Maps each proxy's name to a string with its first target's health status and that target's JSON. */
     private Map<String, String> health() {
         Map<String, String> health = new HashMap<>();
         new Console(office.balancer)

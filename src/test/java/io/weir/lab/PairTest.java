@@ -27,7 +27,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Tests an HA pair that runs the example configuration files with a smaller flow table. Traffic moves between the nodes
- * while a client checks every byte of its connections. The first test moves it by ECMP, before keepalived is started.
+ * while a client checks every byte of its connections. The first test moves traffic by ECMP, before keepalived starts.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -65,8 +65,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending, so that node one gives up its flows. It does so only when node two has seen a packet of
-            // the flow at least two seconds after node one's last packet.
+            // Keep sending traffic, so that node one gives up ownership of its flows. Node one gives up a flow only
+            // after node two has seen one of its packets at least two seconds after the last packet that node one saw.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();
@@ -186,7 +186,7 @@ class PairTest {
     /** Runs last, because it changes the configuration and does not restart the failed node. */
     @Test
     @Order(7)
-    void sni_connections_in_full_nat_survive_the_failure_of_their_host() {
+    void sni_connections_in_full_nat_survive_the_failure_of_their_load_balancer() {
         drill.startVrrp();
         closeConnections();
         drill.rack().places().forEach(place -> weir(place).reloadByName());
@@ -204,7 +204,7 @@ class PairTest {
         drill.client().hold(CONNECTIONS);
     }
 
-    /** Waits until both ends have closed, so that a later test does not count retransmissions of these connections. */
+    /** Closes the connections and waits for both ends, so that a later test does not count their retransmissions. */
     private static void closeConnections() {
         drill.client().release();
         Await.until(

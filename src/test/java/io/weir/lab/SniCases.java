@@ -83,8 +83,8 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"1.2", "1.3"})
-    void openssl_resumes_its_session(String version) {
-        // OpenSSL 3.5 and later offer the hybrid key exchange by default, so the hello takes two segments.
+    void openssl_can_resume_a_tls_session_through_an_sni_route(String version) {
+        // OpenSSL 3.5 and later offer a post-quantum key share by default, so the ClientHello spans two TCP segments.
         for (String name : List.of("t0", "t9")) {
             String ask =
                     "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -CAfile %s -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
@@ -114,7 +114,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_partial_hello_is_acknowledged_so_that_the_client_sends_the_rest(String vip) throws Exception {
+    void a_partial_client_hello_is_acknowledged_so_that_the_client_sends_the_rest(String vip) throws Exception {
         assertThat(sni.reached(vip, hello("exact.a.test", 16_300)))
                 .as("more than its first window")
                 .isEqualTo("exact");
@@ -144,7 +144,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_target_that_refuses_the_connection_causes_a_reset_of_the_client(String vip) throws Exception {
+    void the_client_gets_a_reset_if_the_target_refuses_the_connection(String vip) throws Exception {
         long resets = sni.server.counter("TcpOutRsts");
         try (Visit visit = sni.open(vip)) {
             assertThatThrownBy(() -> visit.greet(hello("closed.test", 3000))).hasMessageContaining("reset");
@@ -165,7 +165,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_connection_on_a_reused_client_port_is_listed_with_its_own_route(String vip) throws Exception {
+    void a_connection_on_a_reused_client_port_is_listed_with_its_new_sni_route(String vip) throws Exception {
         assertThat(routeOf(vip, hello("Exact.A.test.", 0))).contains("exact.a.test");
         assertThat(routeOf(vip, hello("a.test", 0))).isEmpty();
         assertThat(routeOf(vip, hello("other.a.test", 16_300))).contains("*.a.test");
@@ -197,9 +197,9 @@ abstract class SniCases {
         List<Host> ends = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // The test counts the SACK blocks that the server discards as invalid. Two settings prevent harmless discards.
-        // A large receive buffer keeps the client from dropping data that it has already SACKed. D-SACK is disabled,
-        // because the server can mistake D-SACK blocks for invalid ones.
+        // The test counts the SACK blocks that the server discards as invalid, so it must avoid discards that Weir did
+        // not cause. A large receive buffer keeps the client from dropping data that it has already SACKed. D-SACK is
+        // disabled, because the server can mistake D-SACK blocks for invalid ones.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long disordered = sni.client.counter("TcpExtTCPOFOQueue");
         long discarded = sni.server.counter("TcpExtTCPSACKDiscard");

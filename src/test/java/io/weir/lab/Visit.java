@@ -53,7 +53,7 @@ record Visit(Socket socket) implements AutoCloseable {
         return new Visit(socket);
     }
 
-    /** Connects, sends these first bytes, and returns the name of the server that answers. */
+    /** Connects, sends the bytes {@code first}, and returns the name of the server that answers. */
     static String reached(Host client, String vip, int port, byte[] first) throws IOException {
         try (Visit visit = open(client, vip, port)) {
             return visit.greet(first);
@@ -125,8 +125,8 @@ record Visit(Socket socket) implements AutoCloseable {
     }
 
     /**
-     * Fills a block from a pool of random bytes, which is faster than generating new bytes. The block number determines
-     * the offset in the pool.
+     * Fills a block by copying from a pregenerated pool of random bytes, which is faster than generating new bytes. The
+     * block number determines the offset in the pool.
      */
     private static byte[] fill(byte[] block, int number) {
         System.arraycopy(POOL, (int) (number * 40_503L % (POOL.length - BLOCK)), block, 0, BLOCK);

@@ -54,7 +54,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void migration_skips_an_ended_flow_but_copies_a_later_flow_from_the_same_port(Family family) {
+    void migration_skips_an_ended_flow_but_copies_a_later_flow_from_the_same_client_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
@@ -70,7 +70,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_handshake_that_began_before_a_migration_completes_without_reporting_a_latency(Family family) {
+    void a_handshake_that_spans_a_flow_table_migration_completes_without_a_latency_sample(Family family) {
         run(family, story -> {
             story.node(Setup::withEvents);
             assertThat(adopt(story, TCP, State.SYN_SENT, order -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -97,7 +97,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void migration_copies_an_open_sni_connection_that_began_at_the_same_time_as_an_ended_one() {
+    void migration_copies_an_open_sni_connection_even_if_an_ended_one_has_the_same_start_time() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -106,7 +106,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_migrated_cross_family_connection_keeps_its_translation(Family family) {
+    void a_migrated_connection_keeps_its_translation_between_ipv4_and_ipv6(Family family) {
         run(family, story -> {
             Crossing connection = Crossing.start(story);
             assertThat(adopt(story, TCP, State.ESTABLISHED, crossing(story))).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -129,7 +129,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void after_a_migration_every_target_can_still_answer_datagrams_that_were_sent_before_it(Family family) {
+    void targets_can_still_answer_datagrams_that_they_received_before_a_migration(Family family) {
         run(family, story -> {
             List<Role> targets = List.of(TARGET, OTHER_TARGET);
             for (Role target : targets) {

@@ -83,7 +83,7 @@ final class CrossFamilyFeatureRows {
         return new Headed(story, ProxyProtocolRows.v2Header(story.family()));
     }
 
-    /** The number of data bytes that fit behind the PROXY header in an IPv6 packet of the minimum MTU. */
+    /** The number of data bytes that fit after the PROXY header in an IPv6 packet of 1,280 bytes, the minimum MTU. */
     private static int room(Headed headed) {
         return 1280 - 40 - headed.segment().transportBytes().length;
     }
@@ -102,8 +102,8 @@ final class CrossFamilyFeatureRows {
     }
 
     /**
-     * Opens a connection whose client first sends {@code data}. Expects the target's first segment to contain the PROXY
-     * header, followed by the bytes {@code combined}.
+     * Opens a connection whose client first sends {@code data}. Expects the first segment sent to the target to contain
+     * the PROXY header, followed by the bytes {@code combined}.
      */
     private static void opens(Headed headed, Flag version, byte[] data, byte[] combined) {
         Crossing connection = begins(headed, version);
@@ -182,7 +182,7 @@ final class CrossFamilyFeatureRows {
                         }));
     }
 
-    /** Sends the ClientHello, and expects a SYN to the target of its SNI route. */
+    /** Sends the ClientHello, and expects a SYN to the target that the SNI route selects. */
     private static Crossing calls(Story story, Caller caller) {
         story.forwardBy(Crossing.MODES);
         story.node(setup -> Crossing.sending(setup, story.family(), Tenants.EXACT_GROUP));

@@ -41,7 +41,7 @@ class FlowRaceTest extends SurroundedTest {
     private static final int ROUNDS = Seed.thinned(2000);
     private static final Duration TIMEOUT = Duration.ofMillis(2);
 
-    /** Each client has a target of its own. */
+    /** Maps each client to its target. No two clients share a target. */
     private static final Map<Role, Role> TARGETS = Map.of(
             Role.CLIENT, Role.TARGET,
             Role.OTHER_CLIENT, Role.OTHER_TARGET,
@@ -54,7 +54,7 @@ class FlowRaceTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void every_forwarded_packet_is_fully_rewritten_and_goes_to_the_target_of_its_connection(Family family) {
+    void during_a_race_every_forwarded_packet_is_fully_rewritten_and_goes_to_the_right_target(Family family) {
         System.out.println("flow race: seed " + seed);
         withDataPath(Row.ROOMY, path -> {
             path.install(setup(family));
@@ -75,14 +75,14 @@ class FlowRaceTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void concurrent_handshakes_do_not_evict_each_other_while_the_bucket_has_free_slots(Family family) {
+    void concurrent_handshakes_do_not_evict_each_other_while_their_flow_table_bucket_has_free_slots(Family family) {
         int each = family == Family.V4 ? 15 : 7;
         assertThat(roundsByHandshakes(family, each, each)).isEqualTo(Map.of(2L * each, ROUNDS));
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_and_its_duplicate_on_another_processor_create_one_handshake(Family family) {
+    void a_syn_and_its_duplicate_on_another_cpu_create_only_one_half_open_flow(Family family) {
         int each = family == Family.V4 ? 15 : 7;
         assertThat(roundsByHandshakes(family, each, 0)).isEqualTo(Map.of((long) each, ROUNDS));
     }
@@ -124,7 +124,7 @@ class FlowRaceTest extends SurroundedTest {
 
     @ParameterizedTest
     @ValueSource(ints = {FIN | ACK, RST})
-    void a_fin_or_rst_is_recorded_although_another_cpu_completes_the_handshake(int close) {
+    void a_fin_or_rst_is_recorded_even_while_another_cpu_completes_the_handshake(int close) {
         List<byte[]> syns = requests(SYN);
         List<byte[]> acks = requests(ACK);
         List<byte[]> closes = requests(close);
@@ -166,8 +166,7 @@ class FlowRaceTest extends SurroundedTest {
 
     /**
      * Lets two threads send SYNs into the same empty bucket of the flow table, and repeats this for many rounds.
-     * Returns a histogram: the key is the number of half-open flows after a round, and the value is the number of such
-     * rounds.
+     * Returns a histogram that maps a number of half-open flows to the number of rounds that ended with that many.
      *
      * @param apart the difference between the first client ports of the two threads; 0 makes both send the same SYNs
      */
@@ -200,7 +199,7 @@ class FlowRaceTest extends SurroundedTest {
         sendTogether(path, syns, ready);
     }
 
-    /** Sends each frame at the same moment as another thread, provided that both threads get a CPU. */
+    /** Sends the frames in lockstep with a second thread, so that the two threads' packets race if each has a CPU. */
     private static void sendTogether(DataPath path, List<byte[]> frames, AtomicInteger ready) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int i = 0; i < frames.size(); i++) {
@@ -217,7 +216,7 @@ class FlowRaceTest extends SurroundedTest {
         Thread.ofPlatform().start(work);
     }
 
-    /** The number of ports that each client needs to keep all buckets of the flow table full. */
+    /** The number of source ports that each client must use to keep all buckets of the flow table full. */
     private static int ports(Family family) {
         return 32 * (family == Family.V4 ? 30 : 15) / TARGETS.size();
     }

@@ -32,10 +32,7 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /**
-     * A list of a group's targets is stored with the group's Maglev table only if the table has at least this many
-     * slots.
-     */
+    /** The minimum number of slots that a group's Maglev table needs for a list of its targets to be stored too. */
     private static final int LISTED = 64;
 
     /**
@@ -115,8 +112,8 @@ final class Installation implements AutoCloseable {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Setup.Listener::address).collect(Collectors.toSet());
-        // The data path skips packets whose address is not in this filter. Keep the previous VIPs in it, because a
-        // removed listener may still have half-open flows.
+        // The data path ignores packets whose address is not in the VIP filter. Keep the previous configuration's VIPs
+        // in the filter, because a removed listener may still have half-open flows.
         VipFilter filter =
                 VipFilter.of(Stream.concat(addresses.stream(), before.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
@@ -153,7 +150,7 @@ final class Installation implements AutoCloseable {
         }
     }
 
-    /** Makes each interface accept the MACs of all interfaces, because some tests send on the wrong interface. */
+    /** Makes each interface accept every interface's MAC, because some tests send on the wrong interface. */
     private void localMacs(Arena arena) {
         for (Side side : Side.values()) {
             addLocalMac(side.mac(), 0, arena);
@@ -215,8 +212,8 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Setup.Slice of = new Setup.Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // Only a table with at least LISTED slots has a list of its targets, so repeat each slot to reach that
-                // size. This does not change which target is chosen.
+                // A Maglev table comes with a list of its targets only if it has at least LISTED slots. Repeat each
+                // slot to reach that size. Repeating does not change which target is chosen.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 ServiceAbi.Group.OFFSET.set(slice, offset);
                 ServiceAbi.Group.SIZE.set(slice, slots.size() * times);
@@ -305,7 +302,7 @@ final class Installation implements AutoCloseable {
         }
     }
 
-    /** Writes one entry for each aligned block of ports in the range. */
+    /** Writes the map entries for a port range: one prefix entry for each aligned, power-of-two block of ports. */
     private void range(PortRange ports, MemorySegment listener, MemorySegment service, Arena arena) {
         MemorySegment key = ServiceAbi.RangeKey.LAYOUT.allocate(arena);
         for (PortRange block : ports.blocks()) {
@@ -323,8 +320,8 @@ final class Installation implements AutoCloseable {
         for (Setup.Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // With a port range, a target may use the same port that the client connected to. So also set the
-                // PORT_TARGET_* bit, which is two bits above the PORT_LISTENER_* bit.
+                // Behind a port range, a target may listen on the same port as the listener. So mark each port as a
+                // target port too. The PORT_TARGET_* bit is two bits above the PORT_LISTENER_* bit.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

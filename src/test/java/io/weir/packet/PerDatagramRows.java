@@ -43,7 +43,7 @@ final class PerDatagramRows {
     private static final Pooling RANDOM = Pooling.of(Flag.PER_DATAGRAM.bit());
     private static final Pooling TURNS = Pooling.of(Flag.PER_DATAGRAM.bit() | Flag.ROUND_ROBIN.bit());
 
-    /** More targets than one bucket of the flow table has room for. */
+    /** A number of targets that exceeds the capacity of one flow table bucket. */
     private static final int MANY = 40;
 
     private static final int FIRST_UNUSED_INDEX = 2 * Role.values().length;
@@ -98,8 +98,8 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // A datagram takes the slow path if its target's record is 0.25 s old. With this pause, that is
-                        // usually true for the target with the low weight, and rarely for the other target.
+                        // A datagram takes the slow path once its target's flow record is 0.25 s old. With this pause,
+                        // the low-weight target's record is usually that old, and the other target's record rarely is.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);
@@ -273,7 +273,8 @@ final class PerDatagramRows {
                     story.node(setup -> setup.withListeners(
                             List.of(Setup.vip(VIP, story.family(), Setup.OTHER_PROXY, Setup.GROUP))));
                     story.forwardBy(mode.modes.withPorts(1000));
-                    // Another socket's datagram caches the next hop, which the fast path needs.
+                    // First send a datagram from another source port, to cache the next hop. The fast path needs a
+                    // cached hop.
                     assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                             .isEqualTo(TARGET);
                     assertThat(socket.sends(socket.datagram())).isEqualTo(TARGET);
@@ -373,7 +374,8 @@ final class PerDatagramRows {
                             Story story = socket.story();
                             story.exchange();
                             socket.uses(TURNS, OTHER_TARGET);
-                            // The first datagram of any socket turns the fast path on for the listener's port.
+                            // Any client's first datagram enables the fast path for the listener's port, so send one
+                            // from another source port.
                             assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                                     .isEqualTo(OTHER_TARGET);
                             socket.reaches(OTHER_TARGET);
@@ -496,7 +498,7 @@ final class PerDatagramRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
-                        // With this pause, datagrams at XDP alternate between the fast path and the slow path.
+                        // This pause makes the XDP program handle the datagrams alternately on its fast and slow paths.
                         story.later(0.2);
                     }
                 }),

@@ -21,7 +21,7 @@ public enum Role {
 
     VIP("203.0.113.1", "2001:db8:a::1", 80, Side.CLIENTS),
     OTHER_VIP("203.0.113.2", "2001:db8:a::2", 80, Side.CLIENTS),
-    /** An address that no listener names as its VIP. Only a listener for all addresses of an interface matches it. */
+    /** An address that is not configured as a VIP. Only a wildcard listener on an interface matches it. */
     ANYWHERE("203.0.113.77", "2001:db8:a::77", 8080, Side.CLIENTS),
 
     TARGET("10.0.0.1", "2001:db8:1::1", 8000, Side.SERVERS),

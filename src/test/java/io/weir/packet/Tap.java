@@ -74,8 +74,8 @@ final class Tap implements AutoCloseable {
     }
 
     /**
-     * Returns the frames captured since the last call. A busy processor delivers frames late, so this method sends a
-     * marker frame and waits for the marker to arrive.
+     * Returns the frames captured since the last call. Frames can arrive late on a busy CPU. To be sure that it has
+     * them all, this method sends a marker frame and waits for the marker to arrive.
      */
     synchronized List<byte[]> take() {
         List<byte[]> taken = new ArrayList<>();

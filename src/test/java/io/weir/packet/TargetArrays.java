@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
-/** Reads or writes the elements of all {@link Role}s with one system call, in a map that is indexed by target. */
+/** Reads or writes the entries of all {@link Role}s in a per-target BPF array, with a single system call. */
 final class TargetArrays {
 
     static final int COUNT = 2 * Role.values().length;

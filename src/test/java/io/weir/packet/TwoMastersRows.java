@@ -130,8 +130,8 @@ final class TwoMastersRows {
     }
 
     /**
-     * Returns a test case in which another host sends the given packet. The data path must ignore the packet, so a
-     * later neighbour solicitation must still pass.
+     * Returns a test case in which another host sends the given packet, and the data path must not take it for an
+     * address claim. To show this, the test checks that a later neighbour solicitation is still let through.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

@@ -28,7 +28,7 @@ class DrainTest {
     private static final Course COURSE = new Course(1000, TIMEOUT, 10, 3, Set.of());
 
     @Test
-    void every_event_in_every_state_follows_the_transition_table() {
+    void every_drain_event_in_every_state_follows_the_transition_table() {
         new Matrix("""
                 state      start     none left  some in time  some too late  undrain
                 DRAINING   refused   COMPLETED  DRAINING      TIMED_OUT      CANCELLED
@@ -64,7 +64,7 @@ class DrainTest {
             out, back and out again    | 1000:0 2000:UNDRAIN 3000:START 4000:0 | COMPLETED CANCELLED DRAINING COMPLETED
             connections after the end  | 1000:0 2000:4                   | COMPLETED COMPLETED
             """)
-    void sequences_of_events_lead_to_the_expected_states(String situation, String script, String trail) {
+    void sequences_of_drain_events_lead_to_the_expected_states(String situation, String script, String trail) {
         List<String> seen = new ArrayList<>();
         Drain drain = Drain.start(new Event.Start(TIMEOUT, 10), 0);
         for (String line : script.split(" ")) {

@@ -28,7 +28,7 @@ class FlowHashTest {
     }
 
     @Test
-    void different_seeds_give_independent_target_choices() {
+    void different_hash_seeds_give_independent_target_choices() {
         List<Integer> guessed = targets("the seed that was guessed");
         List<Integer> real = targets("the seed that is used");
         assertThat(real).as("the same on all nodes").isEqualTo(targets("the seed that is used"));

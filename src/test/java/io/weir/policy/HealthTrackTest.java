@@ -18,8 +18,8 @@ class HealthTrackTest {
     private static final HealthCheck CHECK = check(HealthCheck.Type.TCP, 2, 3);
 
     /**
-     * Each row has a health status, the successes and failures in a row so far, and one more check result. The expected
-     * status and counts follow. A status changes after 2 successes or 3 failures in a row.
+     * The columns are: health status, consecutive successes, consecutive failures, the next check's result, and the
+     * expected status and counts after that check. A status changes after 2 consecutive successes or 3 failures.
      */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -35,7 +35,7 @@ class HealthTrackTest {
             UNHEALTHY | 1 | 0 | failure | UNHEALTHY | 0 | 1
             UNHEALTHY | 0 | 9 | failure | UNHEALTHY | 0 | 10
             """)
-    void every_result_in_every_status_follows_the_transition_table(
+    void every_check_result_in_every_health_status_follows_the_transition_table(
             Status status, int successes, int failures, String result, Status next, int good, int bad) {
         HealthTrack track = new HealthTrack(CHECK, status, successes, failures, OptionalLong.of(7));
 
@@ -45,8 +45,8 @@ class HealthTrackTest {
     }
 
     /**
-     * {@code +} is a passed check and {@code -} a failed one. The resulting statuses are ? (unknown), H (healthy) and U
-     * (unhealthy).
+     * In each row, the second column lists check results: {@code +} passed, {@code -} failed. The third column shows
+     * the target's status after each check: ? unknown, H healthy, U unhealthy.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -57,7 +57,8 @@ class HealthTrackTest {
             down and back              | ++---++    | HHHHUUH
             not back at once           | ---+-+-++  | UUUUUUUUH
             """)
-    void sequences_of_results_lead_to_the_expected_statuses(String situation, String results, String trail) {
+    void sequences_of_check_results_lead_to_the_expected_health_statuses(
+            String situation, String results, String trail) {
         StringBuilder seen = new StringBuilder();
         HealthTrack track = HealthTrack.of(CHECK);
         for (int i = 0; i < results.length(); i++) {
@@ -87,7 +88,7 @@ class HealthTrackTest {
     }
 
     @Test
-    void changing_the_thresholds_keeps_the_status() {
+    void changing_the_health_check_thresholds_keeps_the_health_status() {
         HealthTrack down = HealthTrack.of(CHECK).after(false, 1).after(false, 2).after(false, 3);
 
         HealthTrack patient = down.under(check(HealthCheck.Type.HTTP, 5, 5));

@@ -55,7 +55,7 @@ final class FactCluster {
         return plan;
     }
 
-    /** The nodes that check the target. */
+    /** Returns the running nodes that run health checks for the target. */
     List<NodeId> checkers(ProxyTarget target) {
         return world.running().stream().filter(id -> node(id).checks(target)).toList();
     }
@@ -140,7 +140,7 @@ final class FactCluster {
         return all.getFirst();
     }
 
-    /** Drains the target with a timeout that is longer than any connection. */
+    /** Drains the target with a timeout that is longer than any connection's lifetime. */
     void drain(NodeId node, ProxyTarget target) {
         command(node, new Event.StartDrain(Optional.empty(), target.endpoint(), Optional.of(Duration.ofMinutes(5))));
     }

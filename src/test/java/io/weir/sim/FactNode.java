@@ -281,7 +281,7 @@ final class FactNode implements Process {
                 .isPresent();
     }
 
-    /** Whether the target's checks are assigned to this node. */
+    /** Whether this node is responsible for running the target's health checks. */
     boolean checks(ProxyTarget target) {
         return !elsewhere.containsKey(target);
     }

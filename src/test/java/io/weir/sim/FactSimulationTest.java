@@ -24,13 +24,13 @@ import org.junit.jupiter.api.Test;
 class FactSimulationTest {
 
     @Test
-    void all_nodes_agree_after_any_sequence_of_faults() {
+    void all_nodes_agree_on_target_state_after_any_sequence_of_faults() {
         Seed.times(1_000, random -> storm(random).assertAllAgree());
     }
 
     @Test
     @Tag("slow")
-    void all_nodes_agree_after_faults_in_ten_thousand_random_simulations() {
+    void all_nodes_agree_on_target_state_after_ten_thousand_random_fault_simulations() {
         int seeds = Integer.getInteger("sim.seeds", 10_000);
         LongAdder steps = new LongAdder();
         long began = System.nanoTime();
@@ -133,7 +133,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void all_nodes_report_a_disagreement_if_only_one_node_sees_a_target_fail() {
+    void all_nodes_report_a_health_disagreement_if_only_one_node_sees_a_target_fail() {
         Seed.times(100, random -> {
             FactCluster cluster =
                     new FactCluster(random, 3, random.nextBoolean() ? OptionalInt.of(2) : OptionalInt.empty());
@@ -220,7 +220,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_reported_failure_is_withdrawn_when_its_reporter_dies_or_stops_checking() {
+    void a_target_failure_report_is_withdrawn_when_the_reporting_node_dies_or_stops_checking() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             ProxyTarget target = FactPlan.TARGETS.getLast();

@@ -36,8 +36,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The codes of the configuration problems that a node must stop reporting after each injected fault. Other problems
-     * may stem from an earlier step of the test scenario, so they are checked only when the scenario ends.
+     * The codes of the configuration problems that must clear after each injected fault. Other problem codes are
+     * checked only at the end of the scenario, because an earlier step may have caused them.
      */
     private static final Set<String> ALARMS = Set.of(
             "reload_failed",
@@ -95,8 +95,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Changes the access lists. First pauses the test clients that the lists name, and waits for their connections to
-     * end. For a connection made during the change, the test could not tell whether it should be blocked.
+     * Changes the access lists. First pauses the listed test clients and waits for their connections to end, because
+     * the test could not tell whether a connection made during the change should be blocked.
      */
     private void changeLists(ListFiles next, Runnable change) {
         traffic.pauseListedClients();
@@ -128,7 +128,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         repair.run();
     }
 
-    /** Changes weights while the list files are empty or missing, as they would be during a download. */
+    /** Changes target weights while the access list files are empty or missing, as during a download. */
     private void changeWeights(ListFiles lists) {
         site.history.log(
                 "a weight changes while the lists are " + (accident == Feature.LIST_EMPTY ? "empty" : "missing"));
@@ -206,7 +206,10 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         site.apply(good);
     }
 
-    /** Restarts the active node in a randomly chosen way. A reboot also removes its BPF programs and /run/weir. */
+    /**
+     * Restarts the active node in one of three ways, chosen at random. One of them is a reboot, which also removes the
+     * node's BPF programs and /run/weir.
+     */
     private void restart(Consumer<Node> start) {
         NodeEvents nodes = new NodeEvents(site, site.history);
         switch (site.scenario.choice(accident, 3)) {
@@ -217,8 +220,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Starts a node that has the faulty file {@code cause}. If the node refuses to start, its error must name the file,
-     * and the node must start after {@code repair} has run.
+     * Starts a node while its file {@code cause} is damaged. The node may refuse to start. In that case its error must
+     * name the file, and it must start once {@code repair} has run.
      */
     private void startOrRefuse(Node node, Path cause, Runnable repair) {
         node.start();

@@ -16,14 +16,14 @@ record Address(int net, int host) {
     /** The network of the VIPs that BGP announces. */
     static final int ROUTED = 3;
 
-    /** The network of the source addresses that BGP announces. */
+    /** The network of the source addresses for full NAT, which BGP announces. */
     static final int SOURCES = 4;
 
     static final List<Address> CLIENTS = List.of(new Address(16, 10), new Address(16, 11), new Address(16, 12));
     static final Address ROUTED_CLIENT = new Address(17, 10);
     static final Address DENIED_CLIENT = new Address(18, 10);
 
-    /** The two clients that the access list files name. The files block one of them and admit the other. */
+    /** The two clients used to test access list files. The lists block one of them and admit the other. */
     static final List<Address> LISTED_CLIENTS = List.of(new Address(19, 10), new Address(19, 11));
 
     enum Family {

@@ -53,7 +53,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The number of the server that {@link Version#SERVER_REMOVED} omits. */
     static final int REMOVED = 1;
 
-    /** One source route is given by host name, and that name resolves to this address. No client has this address. */
+    /** The address that a source route's host name resolves to. It belongs to no client. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The configurations that reloads and revisions switch between. */
@@ -195,17 +195,17 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
                                 service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
-            // The circuit breaker counts an error when a SYN is retried because a server's backlog is full, and when a
-            // server sends an RST. Some services cause these errors on purpose. They need a high threshold, or the
+            // The circuit breaker counts two kinds of errors: a SYN retried because a server's backlog is full, and an
+            // RST from a server. Some test services cause these errors on purpose. They need a high threshold, or the
             // breaker would take their healthy servers out of use.
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
-            // There are two ways to serve local clients: the :local-clients key, or lo in the list of interfaces. Each
-            // service uses one of them.
+            // There are two ways to serve clients that run on a node: the :local-clients key, or lo in the list of
+            // interfaces. Each test service uses one of the two.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
-            // Weir implies :cross-family if a VIP has no target of its own address family. Half of the services rely on
-            // that and omit the key.
+            // Weir enables :cross-family by default if a VIP has no target of the same address family. To test this
+            // default, half of the services omit the key.
             case CROSS_FAMILY ->
                 service.listsVips() && !service.has(HOST_NAMES) && service.number() > 2 ? "" : ":cross-family true";
             case ROUND_ROBIN, LEAST_CONNECTIONS -> ":algorithm :" + feature;
@@ -279,15 +279,15 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         if (route == Route.DEFAULT && service.isBackup(server)) {
             keys.add(":backup true");
         }
-        // This limit is enough for a service's open connections. It is exceeded only if Weir keeps counting closed
-        // ones.
+        // A service never has this many connections open. The limit is reached only if Weir wrongly keeps counting
+        // closed connections.
         if (service.has(MAX_CONNECTIONS)) {
             keys.add(":max-connections 40");
         }
         return "{" + String.join(" ", keys) + "}";
     }
 
-    /** How the admin API names a target of the configuration. */
+    /** Returns the name that the admin API uses for a configured target. */
     static String destination(Service service, int server, Family family) {
         String id = service.targetId(service.name(), server, family);
         return service.has(HOST_NAMES)

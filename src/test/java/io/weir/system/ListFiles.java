@@ -16,12 +16,12 @@ import java.util.stream.Stream;
  */
 record ListFiles(Path directory, Address blocked) {
 
-    /** Which of a service's lists is stored in a file: {@link Feature#ALLOW} or {@link Feature#DENY}. */
+    /** Returns which access list of a service is stored in a file: {@link Feature#ALLOW} or {@link Feature#DENY}. */
     static Feature listOf(Service service) {
         return service.has(ALLOW) ? ALLOW : DENY;
     }
 
-    /** The prefixes that a service's list has from the start. */
+    /** Returns the prefixes that are always in a service's allow or deny list. */
     static Stream<String> fixedPrefixes(Service service, Feature list) {
         List<Address> members = list == ALLOW
                 ? List.of(

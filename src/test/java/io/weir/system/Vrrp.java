@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Simulates keepalived without preemption. The real keepalived is not used because it also moves the VIPs when the test
- * machine stalls, which would look like a bug.
+ * Simulates keepalived without preemption. The real keepalived would also move the VIPs whenever the test machine
+ * stalls, and the test would report that move as a bug in Weir.
  */
 final class Vrrp implements Steering {
 
@@ -67,7 +67,7 @@ final class Vrrp implements Steering {
                         + forEachAddress("arping -q -U -c 1 -I %3$s %1$s >/dev/null 2>&1 &"));
     }
 
-    /** Ends a split brain by leaving the VIPs to the winner. */
+    /** Ends a split brain: the current master releases the VIPs, and {@code winner} becomes the only master. */
     void yieldTo(Node winner) {
         release(master);
         master = winner;

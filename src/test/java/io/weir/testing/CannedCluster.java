@@ -40,12 +40,12 @@ public final class CannedCluster implements Cluster {
         status = of(ClusterNode.State.ALIVE);
     }
 
-    /** Makes these peers fail to finish the synchronisation. */
+    /** Makes a requested cluster sync time out for these peers. */
     public void fallBehind(NodeId... peers) {
         behind = Set.of(peers);
     }
 
-    /** Makes these peers die during the synchronisation. */
+    /** Simulates these peers dying during a requested cluster sync. */
     public void lose(NodeId... peers) {
         gone = Set.of(peers);
     }

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Writes metrics in the text formats of Prometheus and OpenMetrics. The Prometheus client library takes five times as
- * long for 1,000 targets' histograms, as it makes an object per sample and writes single characters.
+ * Writes metrics in the Prometheus and OpenMetrics text formats. The Prometheus client library is not used: it makes an
+ * object per sample and writes single characters, so it takes five times as long for 1,000 targets' histograms.
  */
 final class MetricsText {
 
@@ -35,7 +35,7 @@ final class MetricsText {
     private final Consumer<ByteBuffer> parts;
     private final Map<Duration, byte[]> bounds = new HashMap<>();
 
-    /** The output buffer. Without the JVM's C2 compiler, an array is several times faster than a StringBuilder. */
+    /** The output buffer. An array is several times faster than a StringBuilder when the JVM's C2 compiler is off. */
     private byte[] text = new byte[2 * PART_BYTES];
 
     private int length;
@@ -166,7 +166,7 @@ final class MetricsText {
         text[length++] = (byte) ascii;
     }
 
-    /** Appends bytes, and reserves a few more, so that single characters can be appended without a size check. */
+    /** Appends bytes, and leaves 8 bytes spare so that callers can then append characters without a size check. */
     private void put(byte[] bytes) {
         if (length + bytes.length + Long.BYTES > text.length) {
             text = Arrays.copyOf(text, 2 * (text.length + bytes.length));

@@ -17,7 +17,7 @@ import java.util.Objects;
  */
 final class MonotonicCounts<K, S> {
 
-    /** How many removed targets or proxies keep their counts, so that the counts resume if they are added again. */
+    /** The number of removed targets or proxies whose counts are remembered, in case they are added again. */
     private static final int REMEMBERED = 16_384;
 
     private final int numbers;
@@ -29,13 +29,13 @@ final class MonotonicCounts<K, S> {
         this.numbers = numbers;
     }
 
-    /** The counters of one target or proxy. They are updated in place, so a scrape leaves little long-lived garbage. */
+    /** The counters of one target or proxy. Updating them in place keeps scrapes from creating long-lived garbage. */
     private static final class Account<S> {
 
         /** The accumulated counts from data path slots that were removed or reset. */
         private final long[] carried;
 
-        /** The counter values last read from each slot that is still in use. */
+        /** The counter values from the previous scrape, for each data path slot that is still in use. */
         private Map<S, long[]> last = Map.of();
 
         Account(long[] carried) {

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The JSON form of view records, shared by the admin API and the command line. It must not use the web server or the
- * log, because loading them would slow down every command.
+ * The JSON form of view records, shared by the admin API and the command line. This class must not use the web server
+ * or logging classes, because loading them would slow down every CLI command.
  */
 public final class ViewJson {
 

@@ -143,8 +143,8 @@ public final class NodeClient {
     }
 
     /**
-     * Sends a POST. Returns empty if the node reports that the change was already made. The error code in the body
-     * identifies this case. The HTTP status is ambiguous: a full table, for example, has the same one.
+     * Sends a POST. Returns empty if the node reports that the change was already made. That case is recognized by the
+     * error code in the body, because other errors, such as a full table, have the same HTTP status.
      */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         return unless("not-now", send("POST", API + path, Optional.of(body)));
@@ -341,7 +341,7 @@ public final class NodeClient {
                 return json;
             }
         } catch (IOException notJson) {
-            // Fall through to the exception below.
+            // Reported by the "without JSON" error that follows.
         }
         throw notWeir("HTTP " + response.status() + " without JSON");
     }

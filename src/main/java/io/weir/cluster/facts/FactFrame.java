@@ -30,7 +30,7 @@ sealed interface FactFrame {
     }
 
     /**
-     * A fact (a target's shared state) and its age. A fact expires after its target is removed from all nodes.
+     * A fact (one target's shared state) and its age. The age lets the fact expire once no node has the target.
      *
      * @param ageMs the time since any node was last known to have the target configured; 0 if the sender has it now
      */
@@ -42,13 +42,13 @@ sealed interface FactFrame {
      * @param buckets one hash for each bucket of the sender's facts
      * @param kinds the kinds of facts that the sender shares
      * @param checks a hash of the sender's health check configuration, or 0 if the sender runs all checks itself
-     * @param unconfirmed facts about targets that are not in the sender's configuration. These facts will expire,
-     *     unless a receiver has the target configured and renews the fact by sending it back with age 0
+     * @param unconfirmed facts about targets that are not in the sender's configuration. Such a fact expires unless a
+     *     receiver that has the target renews it, by sending it back with age 0
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
         public Digest {
-            // Leave out the kind FORCED, because earlier versions do not know it and would reject the message.
+            // Omit FORCED (health overrides): earlier Weir versions do not know this kind and would reject the message.
             kinds = kinds.stream()
                     .filter(kind -> kind != SharedFact.Kind.FORCED)
                     .collect(Collectors.toUnmodifiableSet());
@@ -64,20 +64,20 @@ sealed interface FactFrame {
     /**
      * Ends the response to a {@link Digest}.
      *
-     * @param checks a copy of {@link Digest#checks}, which shows the requester whether the peer has its latest hash
+     * @param checks an echo of {@link Digest#checks}, so the requester can tell if the peer saw its current checks
      */
     record Done(long checks) implements FactFrame {}
 
-    /** The sender's health check results that contradict the cluster's shared health status of the same targets. */
+    /** The health check results of the sending node that disagree with the status that the cluster shares. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
-    /** The sender's remaining connections to drained targets. */
+    /** Reports how many connections the sending node still has to each drained target. */
     record Counts(List<Count> counts) implements FactFrame {
         public Counts {
             counts = List.copyOf(counts);
         }
     }
 
-    /** @param drain the start time of the drain, which serves as the drain's id */
+    /** The number of connections to a drained target. {@code drain} identifies the drain by its start time. */
     record Count(ProxyTarget target, HybridTime drain, long connections) {}
 }

@@ -93,8 +93,8 @@ final class Acceptor implements AutoCloseable {
     }
 
     /**
-     * Registers a connection, then starts its thread. Connections are thus registered in the order of arrival, so the
-     * oldest one can be closed when too many handshakes are pending.
+     * Registers a connection as a pending handshake before starting its thread. This keeps the registrations in arrival
+     * order, so that the oldest connection can be closed when too many handshakes are pending.
      */
     private void receive(SocketChannel channel, boolean early) {
         try {
@@ -161,7 +161,7 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context.handler(), context.refusals());
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // Check again: if the keys changed during the handshake, restrict() has missed this connection.
+        // Check again. If the keys changed during the handshake, restrict() did not see this connection yet.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }

@@ -22,7 +22,7 @@ public final class Invitations {
 
     private final Map<Long, Invitation> open = new ConcurrentHashMap<>();
 
-    /** Creates a one-time token with which a new node can fetch the given welcome message. */
+    /** Creates a one-time token with which a new node can fetch {@code welcome}: the keyring and configuration. */
     public String offer(byte[] welcome) {
         byte[] secret = new byte[ClusterKey.BYTES];
         new SecureRandom().nextBytes(secret);

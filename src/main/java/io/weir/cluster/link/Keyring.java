@@ -68,7 +68,7 @@ public final class Keyring {
         }
     }
 
-    /** @param what names the origin of the text, such as a file, at the start of error messages */
+    /** @param what the origin of the text, such as a file name; error messages start with it */
     public static Keyring parse(String what, String text) {
         List<ClusterKey> keys = new ArrayList<>();
         String[] lines = text.split("\\R", -1);

@@ -10,9 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends frames of one kind to one address, without ever blocking the sender. The link reconnects when its connection
- * breaks. Frames that are queued at that time are lost. The sender detects the loss from {@link Listener#down} or from
- * a missing answer.
+ * Sends frames of one kind to one address, without ever blocking the caller. If the connection breaks, queued frames
+ * are lost and the link reconnects. The caller learns of the loss from {@link Listener#down} or a missing answer.
  *
  * <p>TCP would take minutes to detect a crashed peer, so the link sends a keepalive request after its frames, at most
  * twice a second. If the peer does not reply within {@link #SILENCE_MILLIS}, the connection is closed.
@@ -23,7 +22,7 @@ public final class OutgoingLink implements AutoCloseable {
 
     static final long SILENCE_MILLIS = 3000;
 
-    /** The timeout of an idle link's wait for a frame. Any value works, because the link then simply waits again. */
+    /** How long an idle link waits for a frame to send. The value is arbitrary: on timeout, the link waits again. */
     private static final long IDLE_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long ASK_MILLIS = 500;
@@ -219,7 +218,7 @@ public final class OutgoingLink implements AutoCloseable {
     /** A queue of outgoing frames with a limit on their total size in bytes. */
     private static final class FrameQueue {
 
-        /** The estimated memory overhead per frame, in bytes. It keeps empty frames from being queued without limit. */
+        /** The estimated memory overhead per frame, in bytes. Counting it also limits the number of empty frames. */
         private static final int OVERHEAD = 32;
 
         private final int capacity;

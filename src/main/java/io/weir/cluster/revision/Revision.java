@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * {:proxies [...]}
  * </pre>
  *
- * The id consists of the number and a hash of this whole text. Later versions may add lines to the header.
+ * A revision's id is its number plus a hash of the whole text above. Later Weir versions may add header lines.
  */
 public record Revision(Header header, String stored) {
 
@@ -36,7 +36,7 @@ public record Revision(Header header, String stored) {
     /** Matches the comment lines in which {@code io.weir.config.StoredList} embeds access lists in a revision. */
     private static final Pattern LIST = Pattern.compile("^;; weir-list .*\\R?", Pattern.MULTILINE);
 
-    /** Who created a revision, and where. The time is in milliseconds since 1970, by that node's clock. */
+    /** Who created a revision, and on which node. {@code time} is that node's Unix time in milliseconds. */
     public record Origin(String author, String node, long time, String note) {}
 
     /**
@@ -48,7 +48,7 @@ public record Revision(Header header, String stored) {
      *     same as {@code content}
      * @param isFirstWithLists whether this is a first revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
-     * @param settles the ids of revisions that were discarded in a conflict; this revision accepts their loss
+     * @param settles the ids of revisions that lost a conflict and whose loss this revision acknowledges
      * @param size the length of the revision including its header, in characters
      */
     public record Header(
@@ -88,7 +88,7 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /** Creates the revision that rolls back an unconfirmed one. All nodes compute an identical revision. */
+    /** Creates the revision that rolls back an unconfirmed one. It is deterministic, so all nodes get the same. */
     static Revision takingBack(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         return of(

@@ -17,19 +17,19 @@ public final class Import {
 
     /** The ways in which the imported configuration can behave differently from the original one. */
     public enum Effect {
-        /** The original program answered some clients itself, with a status page or an error page. */
+        /** The imported load balancer answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
-        /** If a server runs on the balancer's host, it now sees the client's address instead of a local one. */
+        /** A backend on the balancer's host sees the client's address with Weir, where it used to see a local one. */
         CLIENT_ADDRESS,
-        /** IPv4 clients may be accepted, refused or routed differently than by the original program. */
+        /** The imported load balancer and Weir may accept, refuse or route IPv4 clients differently. */
         IPV4_CLIENTS,
-        /** IPv6 clients may be accepted, refused or routed differently than by the original program. */
+        /** The imported load balancer and Weir may accept, refuse or route IPv6 clients differently. */
         IPV6_CLIENTS,
         /** Weir does not serve clients that run on the balancer's own host. */
         LOCAL_CLIENTS,
-        /** The original pattern matched more TLS server names than Weir's route does, such as deeper subdomains. */
+        /** The imported pattern matches more TLS server names than Weir's route does, such as deeper subdomains. */
         LONGER_NAMES,
-        /** Weir and the original program treat clients differently while a server is down. */
+        /** The imported load balancer and Weir treat clients differently while a server is down. */
         SERVER_DOWN,
         /** The line could not be converted, so any behavior may differ. */
         ANYTHING;
@@ -39,7 +39,7 @@ public final class Import {
         }
     }
 
-    /** Thrown if the input cannot be read, or is invalid even for the original program. */
+    /** Thrown if the input cannot be read, or if even the load balancer that it was written for would reject it. */
     public static final class UnreadableException extends Exception {
 
         private static final long serialVersionUID = 1;
@@ -70,7 +70,7 @@ public final class Import {
             Function<String, Map<Integer, String>> check) {}
 
     /**
-     * keepalived's file, adapted for running with Weir.
+     * A keepalived configuration file, adapted for running with Weir.
      *
      * @param notifyFifo the value of Weir's {@code :vrrp-notify-fifo}, as EDN; empty if another program reads
      *     keepalived's FIFO
@@ -181,7 +181,7 @@ public final class Import {
         throw new UnreadableException(hostDraft.remarks.refusals());
     }
 
-    /** Whether the original program may also serve websites, which Weir cannot take over. */
+    /** Whether the imported configuration may also serve websites itself, which Weir cannot do. */
     public boolean mayHaveSites() {
         return draft.mayHaveSites;
     }

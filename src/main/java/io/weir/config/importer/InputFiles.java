@@ -29,7 +29,7 @@ final class InputFiles {
 
     private static final int MAX_BYTES = 32 << 20;
     private static final int MAX_FILES = 20_000;
-    /** The maximum number of directives. Each takes about 1 KB of heap. No configuration that Weir can run has more. */
+    /** The maximum number of directives, at about 1 KB of heap each. It covers any configuration that Weir can run. */
     private static final int MAX_DIRECTIVES = 250_000;
     /** The maximum number of input lines. It leaves room for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;
@@ -94,9 +94,9 @@ final class InputFiles {
     }
 
     /**
-     * Reads a file that the input refers to.
+     * Reads a file that the imported configuration refers to.
      *
-     * @throws Unsupported if the file cannot be read, for example because it is only on the original host
+     * @throws Unsupported if the file cannot be read, for example because it exists only on the original host
      */
     List<String> named(Path file) {
         try {

@@ -22,11 +22,11 @@ final class Server {
     int portOffset;
     int weight = 1;
     boolean isBackup;
-    /** Whether the original program starts even if this server's name does not resolve. */
+    /** Whether the imported load balancer would start even if this server's name did not resolve. */
     boolean isOptional;
 
     int maxConnections;
-    /** The keys of the health check; empty if the server is not checked. */
+    /** The EDN keys and values of the server's health check; empty if the server is not checked. */
     Map<String, String> check = Map.of();
 
     Server(Directive origin) {
@@ -60,7 +60,7 @@ final class Server {
         return (host.contains(":") ? "[" + host + "]" : host) + (atPort == 0 ? "" : ":" + atPort);
     }
 
-    /** Returns a copy for a single-server pool. The copy has the default weight and is not a backup. */
+    /** Returns a copy of this server for use as a pool's only server: default weight, and not a backup. */
     Server alone() {
         Server copy = new Server(origin);
         copy.name = name;

@@ -43,9 +43,9 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter the packets of each tunnel device in use. The IPv6 tunnel device accepts both inner IP
-                // families, so filter both. IPv4 tunnels have one device per inner family. If no VIP has that family,
-                // leave the device unfiltered, because other software may use it.
+                // Filter only the tunnel devices that Weir uses, because other software may use the rest. Over IPv6,
+                // one device carries both inner families, so filter both. Over IPv4, each inner family has its own
+                // device, so filter only the families that have a VIP.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

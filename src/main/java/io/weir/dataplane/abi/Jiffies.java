@@ -4,8 +4,8 @@ import java.time.Duration;
 
 /**
  * The tick rate (HZ) of jiffies, the clock of the BPF programs. The kernel does not expose HZ, so it is computed from
- * one reading of both jiffies and the monotonic clock. This works because the start value is known: jiffies64 is
- * {@code (u32) (-300 * HZ)} when the monotonic clock is zero (INITIAL_JIFFIES in linux/jiffies.h).
+ * simultaneous readings of jiffies and the monotonic clock. One pair of readings is enough, because jiffies64 is known
+ * to be {@code (u32) (-300 * HZ)} when the monotonic clock is zero (INITIAL_JIFFIES in linux/jiffies.h).
  *
  * @param hz the number of jiffies per second
  */
@@ -54,7 +54,7 @@ public record Jiffies(int hz) {
         return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
     }
 
-    /** Returns {@code now - then}, but at least 0, because a packet may update a record after {@code now} was read. */
+    /** Returns {@code now - then}, or 0 if a packet has updated {@code then} since {@code now} was read. */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));
     }

@@ -57,7 +57,7 @@ public final class NodeAbi {
         private Link() {}
     }
 
-    /** An interface that has lost its listeners, and stays attached only for their remaining connections. */
+    /** An interface whose listeners were removed. The data path stays attached until their connections end. */
     public static final class RetiringLink {
         public static final Layout LAYOUT = Layout.of("retiring_link");
         public static final Field INTERFACE = LAYOUT.field("interface");
@@ -80,7 +80,7 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC of a DSR server on another host. Stored only for VIPs that also have a server on this host. */
+    /** The MAC of a remote direct server return backend. Stored only if the VIP also has a backend on this host. */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");
@@ -90,7 +90,7 @@ public final class NodeAbi {
         private ServerMac() {}
     }
 
-    /** The interface that delays fragments until the first fragment of their datagram arrives. */
+    /** Describes the network interface that delays IP fragments until their datagram's first fragment arrives. */
     public static final class WaitingLine {
         public static final Layout LAYOUT = Layout.of("waiting_line");
         public static final Field INTERFACE = LAYOUT.field("interface");

@@ -109,8 +109,8 @@ final class KernelTrace implements Inspection.Trace {
         int verdict = Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(Trace.REASON);
         int hook = Trace.HOOK.getInt(record);
-        // Two more cases count as forwarded: the data path turned the packet into a response and sent it, or the egress
-        // hook passed the packet to the kernel, which then sends it.
+        // A packet counts as forwarded if the data path sent it, even as a response to its sender, or if the egress
+        // hook passed it to the kernel for transmission.
         Reason.Verdict defaultVerdict = verdict == DiagnosisAbi.TRACE_DROPPED
                 ? Reason.Verdict.DROPPED
                 : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS

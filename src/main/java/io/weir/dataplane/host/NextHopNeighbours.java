@@ -23,10 +23,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class NextHopNeighbours {
 
-    /** Marks Weir's entries, as {@code proto 119} in {@code ip neighbour}. No routing daemon uses this number. */
+    /** The {@code proto} number that marks Weir's entries in {@code ip neighbour}. No routing daemon uses it. */
     static final int PROTOCOL = 119;
 
-    /** Entries of this age are probed. They are checked every 15 s, so a new MAC address is noticed within 30 s. */
+    /** The age at which a neighbour entry is probed. With a check every 15 s, a new MAC is noticed within 30 s. */
     private static final int MAX_AGE_SECONDS = 12;
 
     private static final Logger LOG = LoggerFactory.getLogger(NextHopNeighbours.class);
@@ -45,7 +45,7 @@ public final class NextHopNeighbours {
 
     /**
      * Keeps exactly these next hops resolved, and repairs neighbour entries that other programs have changed. The first
-     * call also releases an earlier process's unneeded entries, unless this host has another data path.
+     * call also releases unwanted entries left by an earlier Weir process, unless another Weir instance uses this host.
      */
     public void keep(Set<NextHop> wanted) {
         try (Neighbours table = new Neighbours()) {
@@ -69,7 +69,7 @@ public final class NextHopNeighbours {
         }
     }
 
-    /** Releases all of Weir's neighbour entries, and returns their number. A running node recreates what it needs. */
+    /** Releases all of Weir's neighbour entries, and returns their count. A running node recreates those it needs. */
     public static int releaseAll() {
         try (Neighbours table = new Neighbours()) {
             int released = 0;
@@ -107,8 +107,8 @@ public final class NextHopNeighbours {
                 table.confirm(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
             }
         } catch (KernelException failed) {
-            // The interface was just deleted, or has no IPv6. That is harmless: the kernel resolves neighbours on
-            // demand.
+            // The interface was just deleted, or has no IPv6. Failing to manage the entry is harmless, because the
+            // kernel still resolves neighbours on demand.
             if (refused.add(hop)) {
                 LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), failed.getMessage());
             }

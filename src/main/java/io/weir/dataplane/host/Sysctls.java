@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Changes the sysctls that the data path needs, and restores them on detach. A host can run several data paths, so each
- * one records the original values, and the last to detach restores them. BPF route lookups need forwarding enabled on
- * the interface. Packets from other hosts need {@code route_localnet} to reach 127.0.0.0/8.
+ * Changes the sysctls that the data path needs, and restores them on detach. Several Weir instances can share a host:
+ * each records the original values, and the last to detach restores them. Forwarding is enabled on each interface for
+ * BPF route lookups, and {@code route_localnet} so that packets from other hosts can reach 127.0.0.0/8.
  */
 public final class Sysctls {
 
@@ -130,8 +130,8 @@ public final class Sysctls {
     }
 
     /**
-     * Creates an interface that inherits IPv6 forwarding from {@code conf/default}, and enables IPv4 forwarding.
-     * Enabling IPv6 forwarding afterwards would make the kernel drop all default routes from router advertisements.
+     * Creates an interface with forwarding on. For IPv6, the interface inherits the setting from {@code conf/default},
+     * because enabling it later would make the kernel drop all default routes learned from router advertisements.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostRecord.withHostLock(() -> {
@@ -177,7 +177,7 @@ public final class Sysctls {
                 : List.of();
     }
 
-    /** Whether a recorded entry names a sysctl that Weir changes, with a valid value: an integer or a port list. */
+    /** Validates a recorded entry: it must name a sysctl that Weir changes, and hold an integer or a port list. */
     static boolean isPossible(HostRecord.Entry entry) {
         return entry.subject().equals(RESERVED_PORTS)
                 ? entry.before().matches("[0-9,-]*")
@@ -239,8 +239,8 @@ public final class Sysctls {
     }
 
     /**
-     * Copies a sysctl's original value from the record of another Weir data path on this host, if there is one. Every
-     * data path needs the value, because the last one to detach restores it.
+     * If another Weir instance on this host has recorded a sysctl's original value, copies the value into this
+     * instance's record. Every instance needs the value, because the last one to detach restores it.
      */
     private void inherit(String path) {
         record.others().stream()
@@ -258,7 +258,7 @@ public final class Sysctls {
     }
 
     private static String read(String path) {
-        // Use one large read. A sysctl returns data only on the first read, and Files.readString reads one byte first.
+        // Read only once: a sysctl returns data only on the first read. Files.readString would get just one byte.
         try (InputStream setting = Files.newInputStream(ROOT.resolve(path))) {
             byte[] text = new byte[LONGEST];
             return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();

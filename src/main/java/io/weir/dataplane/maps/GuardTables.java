@@ -41,7 +41,7 @@ public final class GuardTables {
         delete(present);
     }
 
-    /** Updates the BPF map before the Java fields, so that the call can be retried after a kernel error. */
+    /** Sets a target's address. The BPF map is updated before the Java fields, so a failed call can be retried. */
     void put(int index, Endpoint endpoint) {
         IpAddress address = endpoint.address();
         if (address.equals(targets.get(index))) {

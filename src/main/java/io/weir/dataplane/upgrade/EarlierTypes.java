@@ -7,7 +7,7 @@ import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Btf;
 
-/** Reads the layouts of another version's maps from the BTF that the kernel keeps for them. */
+/** Reads the map layouts of another Weir version from the type information (BTF) that the kernel keeps. */
 final class EarlierTypes {
 
     private EarlierTypes() {}

@@ -45,10 +45,10 @@ public record ServiceOptions(
      */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The ClientHello timeout if silent clients are rejected. It is long, as browsers connect before they need to. */
+    /** The ClientHello timeout for proxies that reject silent clients. It is long because browsers preconnect. */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
-    /** Mirrors {@code enum service_flag} in bit order. Add new flags at the end, as pinned maps outlive upgrades. */
+    /** Mirrors {@code enum service_flag} in bit order. Only append flags: BPF maps keep old bits after an upgrade. */
     public enum Flag {
         ROUTES,
         PERSISTENT,

@@ -16,15 +16,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while the maps contain its listener. If a
- * missing interface returns, the proxy gets its old id back, unless that id is in use. A proxy whose listener changes
+ * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while the maps contain its listener. If its
+ * interface disappears and returns, the proxy gets its old id back if that is free. If its listener changes, the proxy
  * gets a new id, because routes are keyed by id and the old listener still needs its routes.
  */
 final class ProxyNumbers {
 
     private ProxyNumbers() {}
 
-    /** @param unaffected the unchanged proxies, which keep their ids */
+    /** Assigns an id to each proxy. The {@code unaffected} proxies have not changed, and keep their ids. */
     static Map<String, Integer> assign(
             State state, Map<Proxy, ProxyPart> unaffected, ImagePlan previous, Installed installed) {
         List<Proxy> proxies = state.desired().orElseThrow().proxies();
@@ -71,8 +71,8 @@ final class ProxyNumbers {
     }
 
     /**
-     * Returns the map keys of a proxy's listeners, for each VIP or each existing interface. A single port needs one
-     * key, and a port range needs several.
+     * Returns the map keys of a proxy's listeners. There are keys for each VIP, or for each existing interface if the
+     * proxy has no VIP. A single port needs one key, and a port range needs several.
      */
     static List<ServiceKey> serviceKeys(Proxy proxy, State state) {
         List<ServiceKey> keys = new ArrayList<>();

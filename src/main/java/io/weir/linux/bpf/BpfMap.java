@@ -38,10 +38,10 @@ public final class BpfMap implements AutoCloseable {
     private static final NativeFunction CREATE =
             NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
 
-    /** The flags BPF_F_INNER_MAP and BPF_F_MMAPABLE. The latter makes the values start at a page boundary. */
+    /** BPF_F_INNER_MAP and BPF_F_MMAPABLE. The second flag is set to make the values start at a page boundary. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
-    /** The batch size for reading a map. Batches read millions of entries a second, single lookups only 500,000. */
+    /** The batch size for reading a map. Batches read millions of entries a second; single lookups read 500,000. */
     private static final int ENTRIES_PER_BATCH = 4096;
 
     private final Descriptor descriptor;
@@ -63,7 +63,7 @@ public final class BpfMap implements AutoCloseable {
     /** Creates an inner array for a map of maps. Its number of entries may differ from the inner map's declaration. */
     public static BpfMap innerArray(String name, int valueSize, int entries) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = Libbpf.options(arena, 32); // the beginning of struct bpf_map_create_opts
+            MemorySegment options = Libbpf.options(arena, 32); // struct bpf_map_create_opts, leading fields only
             options.set(JAVA_INT, 28, INNER_FLAGS);
             return new BpfMap(CREATE.check(
                     "creating map " + name,
@@ -229,7 +229,7 @@ public final class BpfMap implements AutoCloseable {
             boolean more = nextKey(MemorySegment.NULL, next);
             while (more) {
                 key.copyFrom(next);
-                // Read the next key first. After the visitor deletes this key, iteration would start over.
+                // Read the next key first. The visitor may delete this key, and nextKey() of a missing key starts over.
                 more = nextKey(key, next);
                 if (lookup(key, value) && !visitor.test(key, value)) {
                     return;

@@ -37,7 +37,7 @@ public final class Bird {
     private static final int TIMEOUT_SECONDS = 2;
     private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
 
-    /** Matches the start of a protocol's entry in BIRD's output. Only an entry's first line is not indented. */
+    /** Matches the start of a protocol's entry in BIRD's output, where all other lines of an entry are indented. */
     private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
 
     /** The prefix of a route, at the start of a line. */
@@ -165,7 +165,7 @@ public final class Bird {
         throw new EOFException("connection closed");
     }
 
-    /** Returns the routes that Weir announces: host routes and {@code sources}. Skips others, such as aggregates. */
+    /** Extracts Weir's own routes from BIRD's output: host routes and {@code sources}, but not aggregates. */
     static List<String> ownRoutes(String routes, List<Cidr> sources) {
         return ROUTE.matcher(routes)
                 .results()

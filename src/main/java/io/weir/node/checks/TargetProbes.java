@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The health checks and name lookups of a node. A background task keeps both in line with the configuration. */
+/** Runs a node's health checks and DNS lookups. A background task updates both when the configuration changes. */
 public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(TargetProbes.class);
@@ -58,9 +58,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     }
 
     /**
-     * Resolves the names of the first configuration, then tracks the engine's configuration.
+     * Resolves the host names in the initial configuration, then starts following configuration changes.
      *
-     * @param optionalHosts host names that may be unresolved at this start
+     * @param optionalHosts host names whose failure to resolve does not prevent the start
      * @throws RefusedException if neither DNS nor the cache file has an address for a required name
      */
     public TargetProbes start(Desired desired, Set<String> optionalHosts) {
@@ -81,7 +81,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         seen = next;
     }
 
-    /** Updates the checks and lookups. The snapshot is read under the lock, so updates apply in order. */
+    /** Updates the checks and lookups. The snapshot is read under the lock, so an older one is never applied last. */
     private synchronized void update() {
         CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
@@ -97,7 +97,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
     }
 
-    /** Returns a message while a starting node waits for its first check results. After that, always returns empty. */
+    /** Describes why a starting node is still waiting for its first health check results. Empty once it has them. */
     public Optional<String> firstChecks() {
         if (hasFirstResults) {
             return Optional.empty();
@@ -120,14 +120,14 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         });
     }
 
-    /** Passes the configured checks to the cluster, now and after each change, so that peers can run some of them. */
+    /** Reports the configured health checks, now and after each change, so that the cluster can share the work. */
     public void shareChecks(Consumer<Map<ProxyTarget, HealthCheck>> listener) {
         checks.listen(listener);
     }
 
     /**
-     * Sets the targets that peers check instead of this node. The targets keep their health status. If a target is no
-     * longer listed, this node checks it immediately.
+     * Sets the targets whose health checks are delegated to peers. Delegation does not reset a target's health status.
+     * When a target is no longer listed, this node checks it immediately.
      */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
@@ -168,7 +168,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.resolve(host);
     }
 
-    /** Returns those of the given host names that have no address, even after a new lookup. */
+    /** Returns the given host names that still have no address after a new DNS lookup. */
     public Set<String> unresolved(Set<String> hosts) {
         return names.unresolved(hosts);
     }
@@ -192,7 +192,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.results.subscribe(capacity);
     }
 
-    /** Runs a query. If its result is empty, reloads the targets and retries, because the target may be new. */
+    /** Runs a query. An empty result may mean that the target is new, so refreshes the targets and retries once. */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {
             update();

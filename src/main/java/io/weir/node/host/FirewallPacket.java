@@ -4,7 +4,7 @@ import io.weir.model.IpAddress.Family;
 import java.util.Optional;
 
 /**
- * A sample packet for evaluating nftables rules. A rule that tests an unknown property may or may not match.
+ * A sample packet for evaluating nftables rules. If a rule tests an unknown field, its result is unknown.
  *
  * @param hook "input" or "forward"
  * @param protocol the protocol's name in nftables

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ConnectionPages {
 
-    /** How many connection keys the first scan of the flow table keeps (41 MB). Later scans keep 4 times as many. */
+    /** How many connection keys a query's first table scan may buffer (41 MB). Rescans buffer 4 times as many. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
@@ -47,7 +47,7 @@ final class ConnectionPages {
         this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(IDLE.toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @param whenIdle a delaying executor; it evicts a cached listing when the idle timeout has passed */
+    /** @param whenIdle runs the eviction of a cached listing, after a delay equal to the idle timeout */
     ConnectionPages(TrackedFlows flows, IndexLookup names, int readAhead, Executor whenIdle) {
         this.flows = flows;
         this.names = names;
@@ -56,7 +56,7 @@ final class ConnectionPages {
     }
 
     Page page(ConnectionFilter filter, Optional<Cursor> after, int limit) {
-        // Most callers want only one page, so the scan for the first page keeps as few keys as possible.
+        // Most callers want only the first page, so its scan buffers few keys. Scans for later pages read ahead.
         Listing listing = after.map(at -> take(filter, at).orElseGet(() -> new Listing(filter, after, readAhead)))
                 .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
         boolean kept = false;
@@ -128,7 +128,7 @@ final class ConnectionPages {
                 }
                 for (TrackedFlow tracked : flows.find(positions)) {
                     Optional<Entry> entry = visibleEntry(tracked);
-                    // Avoid a capturing lambda: creating one is slow when the JVM runs without its C2 JIT compiler.
+                    // Avoid ifPresent(): creating a capturing lambda is slow without the JVM's C2 JIT compiler.
                     if (entry.isPresent()) {
                         found.add(entry.get());
                         sources.add(tracked.source());
@@ -148,7 +148,7 @@ final class ConnectionPages {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // Skip a flow that the scan returned twice. Without the C2 JIT, compareTo is faster than equals.
+                // Skip a flow that the scan returned twice. Use compareTo, as equals is slow without the C2 JIT.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }

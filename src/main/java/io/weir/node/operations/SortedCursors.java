@@ -14,8 +14,8 @@ import java.util.Queue;
 
 /**
  * An off-heap merge sort of connection keys, called cursors. Small batches are sorted on the heap and then copied to
- * native memory. When the capacity is reached, the half of the cursors that sorts last is dropped. Add all cursors
- * before taking any. Not thread-safe.
+ * native memory. When the capacity is reached, the larger half of the cursors is dropped. Add all cursors before taking
+ * any. Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
 
@@ -34,10 +34,10 @@ final class SortedCursors implements AutoCloseable {
     private Queue<Run> runs = new PriorityQueue<>();
     private int size;
 
-    /** Cursors that sort after this one were dropped because the capacity was exceeded. Empty if none was dropped. */
+    /** The upper limit for new cursors, set when an overflow drops the largest ones. Empty until an overflow. */
     private Optional<Cursor> bound = Optional.empty();
 
-    /** A sorted sequence of connection keys. {@code head} is the smallest, and the others are still encoded. */
+    /** A sorted sequence of connection keys. {@code head} is the smallest key; {@code rest} has the others as bytes. */
     private record Run(Cursor head, ByteBuffer rest) implements Comparable<Run> {
         @Override
         public int compareTo(Run other) {

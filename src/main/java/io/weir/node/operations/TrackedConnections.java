@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The connections in the flow table. Lists and totals omit stale flows, which have exceeded their idle timeout and no
- * longer count as open. {@link #end} ends stale flows too.
+ * The connections in the flow table. Listings and totals omit stale flows, meaning flows that have exceeded their idle
+ * timeout. {@link #end} applies to stale flows too.
  */
 public final class TrackedConnections implements Connections {
 

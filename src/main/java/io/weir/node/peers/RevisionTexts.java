@@ -25,8 +25,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     record Built(String text, Desired desired) {}
 
     /**
-     * Adds the content of the allow and deny lists to a configuration that an operator wrote. A list's content comes
-     * from {@code text}, or else from the newest revision ({@code head}), or else from the list's file.
+     * Embeds the allow and deny lists in an operator's configuration. Each list comes from the first source that has
+     * it: {@code text} itself, the newest revision ({@code head}), or the list's file.
      *
      * @throws ConfigException with all errors in the text
      */
@@ -41,8 +41,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     /**
-     * Decodes an allow or deny list now, to refuse corrupt content. Otherwise a node might notice the corruption only
-     * at its next start, because it does not decode a list that has the same checksum as its active list.
+     * Decodes an allow or deny list only to detect corruption. A running node skips decoding a list whose checksum
+     * matches its active list, so without this check the corruption could go unnoticed until the node restarts.
      */
     private static void requireIntact(StoredList list, String name) {
         try {

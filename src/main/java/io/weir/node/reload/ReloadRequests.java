@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Runs reloads on a separate thread, for callers that do not wait. All requests that arrive during a reload are merged
- * into one further reload, which starts after them and therefore sees their changes to the file.
+ * Runs reloads asynchronously on a separate thread. All requests that arrive during a reload are merged into one
+ * follow-up reload, which therefore sees every change made to the file before those requests.
  */
 public final class ReloadRequests implements AutoCloseable {
 
@@ -21,7 +21,7 @@ public final class ReloadRequests implements AutoCloseable {
             Thread.ofPlatform().name("weir-reload").daemon().unstarted(() -> Interrupts.await(this::run));
     private boolean closed;
 
-    /** @param reload runs a reload; its argument is the reason to log. It must not throw */
+    /** @param reload runs a reload, given the reason to log; must not throw */
     public ReloadRequests(Consumer<String> reload) {
         this.reload = reload;
     }

@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reconstructs the state of targets from the pinned Maglev tables, after an upgrade from a version without state files.
- * A target that has slots in a table was healthy. A target without slots gets one health check. If the check fails, the
- * target was unhealthy. If it passes, the target is assumed to have been drained, and stays drained. This is a guess: a
- * target also has no slots if it was forced to be unhealthy or its circuit breaker was open.
+ * A target with slots in a table was healthy. A target without slots gets one health check: if it fails, the target was
+ * unhealthy; if it passes, the target is assumed to be drained. That assumption can be wrong, because a target also has
+ * no slots if an operator forced it to be unhealthy or if its circuit breaker was open.
  */
 final class InheritedWeights {
 
@@ -46,7 +46,7 @@ final class InheritedWeights {
     private InheritedWeights() {}
 
     /**
-     * Adds health results and drains to {@code state}, so that the targets keep their slots in the Maglev tables.
+     * Adds the health results and drains to {@code state} that reproduce the installed Maglev tables.
      *
      * @param checked the names of the proxies that have health checks
      */
@@ -101,8 +101,8 @@ final class InheritedWeights {
     }
 
     /**
-     * Marks each target that has Maglev slots as healthy, and returns the targets without slots. Omits a target if
-     * {@code state} already has a drain, forced health or circuit breaker state for it.
+     * Marks each target that has Maglev slots as healthy, and returns the targets without slots. Omits those whose lack
+     * of slots {@code state} already explains, by a drain, a health override or a circuit breaker.
      */
     private static Map<ProxyTarget, Probe> targetsWithoutSlots(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {

@@ -136,7 +136,7 @@ final class NotifyFifo implements AutoCloseable {
     }
 
     private void recordError(IOException failed) {
-        // Java reports "?" for a user without a name.
+        // Java reports "?" for a user without a name. Show the placeholder USER in the advice instead.
         String user = System.getProperty("user.name", "?").replace("?", "USER");
         String why = failed instanceof AccessDeniedException
                 ? "this user may not open it, probably because keepalived created it: chown " + user + " " + path
@@ -154,7 +154,7 @@ final class NotifyFifo implements AutoCloseable {
         return closed.getCount() == 0;
     }
 
-    /** Sleeps for one poll interval. Returns true, possibly early, if this reader is closed. */
+    /** Sleeps for one poll interval, or until this reader is closed. Returns true if it is closed. */
     private boolean sleepUnlessClosed() {
         try {
             return closed.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -164,7 +164,7 @@ final class NotifyFifo implements AutoCloseable {
         }
     }
 
-    /** Waits for the threads without interrupting them, because the reader may be writing a role to disk. */
+    /** Joins the threads without interrupting them, because the reader may be saving a VRRP role to disk. */
     @Override
     public void close() {
         closed.countDown();

@@ -35,7 +35,7 @@ public record Diagnosis(
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
     }
 
-    /** Describes a failed connection. For NO_TARGET, prefers the data path's drop reason if that is more specific. */
+    /** Describes a failed connection. A NO_TARGET failure is described by its drop reason, if that says more. */
     public String meaning(FailedConnection failed) {
         return failed.reason()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)

@@ -28,12 +28,12 @@ class RequestRateTest {
     }
 
     @Test
-    void unused_capacity_is_capped_at_the_burst_size() {
+    void a_request_rate_limit_accumulates_unused_capacity_only_up_to_the_burst_size() {
         assertThat(allowed(Duration.ofDays(1), 9_000)).isEqualTo(5_000);
     }
 
     @Test
-    void an_out_of_order_timestamp_does_not_affect_the_refill() {
+    void an_out_of_order_timestamp_does_not_affect_the_token_bucket_refill() {
         assertThat(allowed(Duration.ofSeconds(1), 5_000)).isEqualTo(5_000);
         assertThat(allowed(Duration.ofMillis(500), 1)).isZero();
         assertThat(allowed(Duration.ofMillis(1_001), 9)).isEqualTo(5);

@@ -91,7 +91,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251", "127.0.0.1"})
-    void the_load_balancer_host_can_be_a_backend_only_without_a_failover_peer(String own) {
+    void the_load_balancer_host_can_be_a_backend_only_if_it_has_no_failover_peer(String own) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
@@ -102,7 +102,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void an_invalid_option_aborts_the_interactive_setup() {
+    void an_invalid_command_line_option_aborts_the_interactive_setup() {
         assertThat(answer("192.0.2.80;;;10.0.0.1;", "--interface", "eth7")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("eth7 has no address");
     }
@@ -118,7 +118,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void the_files_are_shown_before_they_are_written() {
+    void setup_dry_run_shows_the_files_without_writing_them() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString())
                 .contains("+++ " + etc.resolve("weir/weir.edn"), "+   :listen {:interfaces [\"eth0\"]");
@@ -150,7 +150,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void nothing_is_written_without_confirmation() {
+    void setup_writes_nothing_without_confirmation() {
         services.answer = Optional.of("n");
         assertThat(setup()).isZero();
         assertThat(services.asked).isEqualTo("Write these files? [y/N] ");

@@ -41,7 +41,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void a_flood_from_unknown_addresses_evicts_no_peer() {
+    void a_connection_flood_from_unknown_addresses_does_not_evict_a_peers_pending_handshake() {
         pending.addPeer(address(1));
         PendingHandshakes.Caller peer = pending.enter(address(1), () -> {});
         for (int i = 0; i < 1000; i++) {

@@ -226,7 +226,7 @@ class ImportTest {
     }
 
     @Test
-    void a_prefix_file_is_referenced_instead_of_copied() throws Exception {
+    void a_file_of_ip_prefixes_is_referenced_instead_of_copied() throws Exception {
         Path list = Files.writeString(directory.resolve("bad"), "# spam\n10.0.0.0/8\n192.0.2.7\n");
 
         assertThat(Imports.flat(imported("H tcp-request connection reject if { src -f bad }")))
@@ -244,7 +244,8 @@ class ImportTest {
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
-    void the_import_warns_of_a_breaking_change_if_it_admits_more_clients_or_drops_a_service(String input, String cause)
+    void the_import_warns_of_a_breaking_change_if_weir_would_admit_more_clients_or_omit_a_service(
+            String input, String cause)
             throws Exception {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
@@ -412,7 +413,7 @@ class ImportTest {
     }
 
     @Test
-    void special_characters_in_the_input_are_escaped() throws Exception {
+    void special_characters_in_an_imported_file_are_escaped_in_the_generated_configuration() throws Exception {
         String hostile = "\"\\\"}]\\n{:name\\x1b[2J;\"";
         Import imported = imported("H server " + hostile + " 10.0.0.3:1\noption tcp-check\ntcp-check send " + hostile
                 + "\nunknown " + hostile);

@@ -21,7 +21,7 @@ class JiffiesTest {
         "1000, 10000000",
         "250, 31536000"
     })
-    void tick_rate_is_derived_from_one_reading_of_both_clocks(int hz, long upSeconds) {
+    void the_tick_rate_is_derived_from_one_reading_of_jiffies_and_the_monotonic_clock(int hz, long upSeconds) {
         // linux/jiffies.h: INITIAL_JIFFIES is (unsigned int) (-300 * HZ)
         long jiffies = (-300L * hz & 0xffffffffL) + upSeconds * hz & 0xffffffffL;
         assertThat(Jiffies.at(jiffies, upSeconds * 1_000_000_000L)).isEqualTo(new Jiffies(hz));
@@ -30,7 +30,7 @@ class JiffiesTest {
     }
 
     @Test
-    void adding_time_wraps_at_32_bits() {
+    void advancing_a_jiffies_value_wraps_at_32_bits() {
         assertThat(new Jiffies(250).later(100, 2_500_000_000L)).isEqualTo(725);
         assertThat(new Jiffies(1000).later(0xffffffffL, 1_000_000L)).isZero();
     }

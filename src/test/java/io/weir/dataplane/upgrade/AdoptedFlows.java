@@ -22,7 +22,7 @@ public final class AdoptedFlows {
 
     private AdoptedFlows() {}
 
-    /** Creates a flow that began, and had its last packet, the given number of jiffies ago. */
+    /** Creates a flow whose first and last packets both arrived the given number of jiffies ago. */
     public static EarlierFlow flow(String client, int port, Endpoint target, int index, long jiffies) {
         return new EarlierFlow(
                 new Flow.Peer(IpAddress.parse(client), port),

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class MigrationTest {
 
-    /** An expiry map whose flow count is at a different offset than in the current version. */
+    /** The C source of a BPF map "expiry" whose flow count has a different offset than in the current version. */
     private static final String EARLIER = """
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>
@@ -53,7 +53,7 @@ class MigrationTest {
             """;
 
     @Test
-    void flow_count_is_read_from_an_expiry_map_with_another_layout() {
+    void migration_reads_the_flow_count_from_an_expiry_map_with_an_older_layout() {
         try (BpfObject earlier = BpfObject.open("earlier", Clang.object(EARLIER));
                 Arena arena = Arena.ofConfined()) {
             earlier.load();

@@ -75,7 +75,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void directories_and_missing_files_count_as_inaccessible() {
+    void directories_and_missing_files_count_as_inaccessible_to_other_users() {
         assertThat(FileAccess.of(folder)).isEqualTo(FileAccess.NONE);
         assertThat(FileAccess.of(folder.resolve("missing"))).isEqualTo(FileAccess.NONE);
     }

@@ -21,7 +21,7 @@ class RateLimitedVethTest {
     }
 
     @Test
-    void a_new_pair_is_up_and_rate_limited_and_has_no_addresses() throws Exception {
+    void a_new_veth_pair_is_up_and_rate_limited_and_has_no_addresses() throws Exception {
         namespaces.make("a");
         NetworkNamespace.run(namespaces.path("a"), () -> {
             assertThat(RateLimitedVeth.find("one", "two")).isEmpty();
@@ -41,8 +41,8 @@ class RateLimitedVethTest {
                 .contains("two@one");
         assertThat(namespaces.in("a", "ip address show one; ip address show two"))
                 .doesNotContain("inet");
-        // The limit is 1,000 packets per second. tbf counts a 1,500-byte packet plus 60,000 bytes of configured
-        // overhead, so the rate is 1,000 * 61,500 bytes per second, or 492 Mbit/s.
+        // The limit is 1,000 packets per second. The tbf qdisc charges each 1,500-byte packet an extra 60,000 bytes of
+        // configured overhead, so the rate is 1,000 * 61,500 bytes per second, or 492 Mbit/s.
         assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit", "overhead 60000");
 
         NetworkNamespace.run(namespaces.path("a"), () -> {

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A host with clients on eth0, a target behind eth1, and a firewall that drops what no rule accepts. */
+/** Tests the diagnosis of a host with clients on eth0, a target behind eth1, and a default-drop firewall. */
 class ObstaclesTest {
 
     private static final String CLOSED = """

@@ -27,7 +27,7 @@ final class Buckets<T> {
         return !isTcp || left(of, limit.get(), now) >= Setup.HZ;
     }
 
-    /** Charges the bucket for a completed handshake, if the limit counts handshakes. */
+    /** Charges the bucket for a completed handshake, if the rate limit counts handshakes rather than attempts. */
     boolean completes(T of, Optional<Rate> limit, long now) {
         return take(of, limit.filter(rate -> rate.count() == Rate.Count.HANDSHAKES), now);
     }

@@ -34,7 +34,7 @@ final class Model {
     private Choice choice;
     private Unconfirmed unconfirmed;
 
-    /** Creates a model whose flow tables hold {@code room} flows. */
+    /** Creates a model whose flow tables have a capacity of {@code room} flows. */
     Model(Setup setup, int room) {
         this.memory = new Memory(room, setup.buckets() == 1);
         this.peers = new Peers(memory);
@@ -46,8 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a peer's report about a flow. Ignores the report and returns false if the target's replies would match
-     * both the reported flow and an existing replica.
+     * Applies a peer's report about a flow. Ignores the report and returns false if the reported flow is ambiguous,
+     * meaning that replies from its target would also match an existing replica.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
@@ -152,7 +152,7 @@ final class Model {
         return true;
     }
 
-    /** Whether a UDP flow must move to another target. This is checked once per second. */
+    /** Ends a UDP flow, and returns true, if its target may no longer serve it. Checks at most once per second. */
     private boolean leavesTarget(Side side, Reading packet, Flow flow) {
         if (memory.now - flow.asked < Setup.HZ) {
             return false;
@@ -165,7 +165,10 @@ final class Model {
         return leaves;
     }
 
-    /** Updates a flow for one of its packets. Returns false if the flow has ended and the packet starts a new flow. */
+    /**
+     * Updates a known flow for a packet that matches it. Returns false if the flow has ended, in which case the packet
+     * belongs to a new flow.
+     */
     private boolean follow(Hook hook, Side side, Reading packet, Found known) {
         Flow flow = known.flow();
         boolean isPlain = (packet.tcpFlags & TELLING) == 0;
@@ -229,8 +232,8 @@ final class Model {
     }
 
     /**
-     * Whether a SYN that matches an existing flow reuses that flow's target. If not, the caller chooses a new target.
-     * If the existing flow is still open, it stays until the new handshake completes.
+     * Whether a SYN that matches an existing flow reuses that flow's target. If not, the caller chooses a new target,
+     * but an existing flow that is still open stays in the table until the new handshake completes.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);
