@@ -57,10 +57,10 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
 }
 
 /*
- * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. The kernel would ignore the error, because
- * it has no socket or tunnel device for the quoted packet. But it does accept errors about ICMP echo replies, so the
- * quoted packet is rewritten to look like one. Later route lookups return the new MTU, which is then reported to
- * clients.
+ * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. The kernel would ignore this error, because
+ * it has no socket or tunnel device for the packet that the error quotes. However, the kernel accepts errors that quote
+ * an ICMP echo reply, so this function disguises the quoted packet as an echo reply. Later route lookups then return
+ * the new MTU, and Weir reports it to clients.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {
@@ -90,8 +90,8 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
  * Fills scratch->rewrite for an ICMP error if this node has no record of the connection, for example because another
  * node forwards it. All nodes use the same hash, so hashing the quoted packet finds the connection's target.
  *
- * With :per-datagram, any target may have sent the quoted reply. So a target is selected for the ICMP error in the same
- * way as for a new datagram. Repeated errors then reach all targets.
+ * A :per-datagram listener selects a target for each datagram, so any target may have sent the quoted packet. The error
+ * is then load-balanced like a new datagram, so that repeated errors eventually reach every target.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {
@@ -148,8 +148,9 @@ static __always_inline void report_unreachable(hook_context *context, struct scr
 }
 
 /*
- * Whether the error would report an MTU below SHARED_MTU_MIN to a full-NAT target. In IPv4, the MTU is in the low 16
- * bits of icmp->rest (RFC 1191 section 4).
+ * Whether this ICMP error would tell a full-NAT target to use a path MTU below SHARED_MTU_MIN. That is harmful, because
+ * the target would apply the MTU to all clients that share the translated source address. In IPv4, the MTU is in the
+ * low 16 bits of icmp->rest (RFC 1191 section 4).
  */
 static __always_inline bool reports_harmful_mtu(hook_context *context, const struct scratch *scratch)
 {
@@ -200,7 +201,10 @@ static __always_inline enum step icmp_find_flow(hook_context *context, struct sc
 	return refuse(scratch, REASON_ICMP_UNMATCHED);
 }
 
-/* Each hook has its own function, so that the verifier need not check target selection for the egress program. */
+/*
+ * Ingress and egress have separate copies of icmp_find_flow(). Only ingress selects a target, so this keeps the target
+ * selection code out of the egress program and saves the verifier from checking it there.
+ */
 __noinline enum step icmp_find_at_ingress(hook_context *context, struct scratch *scratch)
 {
 	return icmp_find_flow(context, scratch, false);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The step of balance() for a :per-datagram listener, on which each UDP datagram selects its own target.
+ * Handles listeners with the option :per-datagram, which select a target for each UDP datagram. Called by balance().
  *
  * Direct server return needs no record. The NAT modes must translate the answers, so they keep one record for each pair
  * of client socket and target, in the state FLOW_PER_DATAGRAM. Such a record is never confirmed. So it can always be
@@ -14,8 +14,8 @@
 
 /*
  * Whether a stored flow record translates packets in the same way as a newly built record ("fresh"). The two can differ
- * after a reload, or after a change of the host's address. The translated sources are compared as addresses, because
- * flow.source can encode one address in two ways; see is_own_vip().
+ * after a reload, or after a change of the host's address. The source NAT address is compared by value, because the
+ * field flow.source has two encodings for an address that equals the VIP; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -25,8 +25,8 @@ static __always_inline bool is_up_to_date(const struct flow *stored, const struc
 }
 
 /*
- * Looks up the record for the client socket and the target in scratch->entry. If it is up to date, copies it to
- * scratch->entry and returns true. An outdated record is removed.
+ * Looks for an existing flow record with the same client address, client port and target as scratch->entry. If that
+ * record is up to date, copies it to scratch->entry and returns true. If it is outdated, removes it.
  */
 __noinline bool find_datagram_record(struct scratch *scratch)
 {
@@ -46,15 +46,15 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 }
 
 /*
- * Inserts the record of a datagram without source NAT. The client's socket may already have a record for the same
- * target through another VIP. The target's replies do not show which VIP they are for. So the older record is removed,
- * and replies get the VIP of the latest datagram.
+ * Inserts the flow record for a datagram that needs no source NAT. The same client port may already have a record for
+ * the same target, but through another VIP. The two records cannot coexist, because a reply from the target would match
+ * both. So the older record is removed, and replies are translated to the VIP that the client used last.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	if (id >= 0) /* both records have the same client and state, and so the same first 8 bytes */
+	if (id >= 0) /* the old record has the new one's first 8 bytes (client and state), so pass those */
 		remove_duplicate(id, flow_word(&entry->flow));
 	if (record_insert_first(entry))
 		return STEP_TRANSLATE;
@@ -86,8 +86,8 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * This datagram will be fragmented, and each fragment passes through this function again. The rate limits are
-	 * applied and the record is inserted at that point.
+	 * If the datagram must be fragmented, each fragment will pass through this function again. So leave the rate
+	 * limits and the insertion of the flow record to that later pass.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

@@ -89,7 +89,7 @@ WEIR_ASSERT_SIZE(struct segment, 24);
 /* The state of the incremental ClientHello parser, see sni/client_hello.h. */
 struct hello_reader {
 	__u32 left;   /* the number of bytes that follow the current field in the enclosing TLS vector */
-	__u32 value;  /* the integer value of the current field, as far as its bytes have been read */
+	__u32 value;  /* the current TLS field as an integer, built from the bytes read so far */
 	__u16 at;     /* the offset of the next byte to read */
 	__u16 start;  /* the offset of the first byte after the PROXY header, or 0 */
 	__u16 record; /* bytes left in the current TLS record */
@@ -141,7 +141,7 @@ struct hello {
 	__u8 way;
 	__u8 stage;
 	__u8 outcome;  /* the ClientHello parser's result (enum hello_outcome), before the SNI route is looked up */
-	__u8 tries;    /* how many times the SYN or the buffered ClientHello was sent to the target in this stage */
+	__u8 tries;    /* how often the SYN or ClientHello was sent to the target since "stage" last changed */
 	__u8 wakeups;  /* how many empty segments sni/tick.h has injected to trigger handling of the current timeout */
 	__u8 closed;   /* which ends sent a FIN before the target acknowledged the buffered bytes (enum flow_flag) */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */
@@ -160,7 +160,7 @@ struct hello_set {
 	__u16 opened;			    /* counts the connections that have been added to this set */
 	__u16 opened_as[HELLO_WAYS];	    /* for each entry, the value of "opened" when its connection was added */
 	__u32 hash[HELLO_WAYS];
-	__u32 evicted[HELLO_EVICTED_NOTES]; /* the SYN cookies of evicted connections, see eviction_note() */
+	__u32 evicted[HELLO_EVICTED_NOTES]; /* SYN cookies of connections evicted from this set, see eviction_note() */
 	__u64 exact_mss[HELLO_EXACT_MSS];   /* a cache of clients' exact MSS values, see exact_mss_slot() */
 };
 WEIR_ASSERT_SIZE(struct hello_set, 1128);
@@ -168,8 +168,8 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
 	/*
-	 * The smallest MSS that any target has announced. It is 0 until a target announces a smaller MSS than its
-	 * client did.
+	 * The smallest MSS that any of the proxy's targets has announced. The field stays 0 as long as no target has
+	 * announced a smaller MSS than the client of the same connection.
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
@@ -179,14 +179,14 @@ struct target_options {
 };
 WEIR_ASSERT_SIZE(struct target_options, 20);
 
-/* Per-CPU scratch memory that the steps of bind() share, in addition to struct scratch. */
+/* Per-CPU working memory for SNI routing, shared by the steps of bind(). It supplements struct scratch. */
 struct hello_scratch {
 	struct sni_key name;
 	struct arrival arrival;
 	struct segment in;  /* the segment that has arrived */
 	struct segment out; /* the segment to send */
 	struct route route;
-	__u32 hash;	    /* "hash" selects the connection's struct hello_set; "way" is its index in that set */
+	__u32 hash;	    /* the connection is entry number "way" of the struct hello_set that "hash" selects */
 	__u32 way;
 	__u32 proxy;	    /* proxy, flags and timeout are copied from the listener, if the packet is from a client */
 	__u32 flags;	    /* enum service_flag */
@@ -196,7 +196,7 @@ struct hello_scratch {
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */
 	__u8 made_syn;	    /* the packet has been rewritten into the SYN for the target */
 	__u8 has_route;	    /* true if the field "route" holds an SNI route, from which the target is chosen */
-	__u8 reports_mss;   /* true if the step BIND_REPORT_MSS must run after the buffered bytes have been sent */
+	__u8 reports_mss;   /* true if bind() must run BIND_REPORT_MSS after it has sent the buffered client data */
 };
 WEIR_ASSERT_SIZE(struct hello_scratch, 424);
 

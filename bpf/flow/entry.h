@@ -9,8 +9,8 @@
 #include "flow/table.h"
 
 /*
- * Computes an entry's home bucket (where a lookup starts) from the client's address and port. Also resets entry->id and
- * entry->states, the hints that let a lookup skip its search.
+ * Hashes the client's address and port to find the bucket in which a lookup of "entry" starts. Also clears the cached
+ * results of earlier searches (entry->id and entry->states), so that the next lookup searches the bucket.
  */
 static __always_inline void entry_locate(struct flow_entry *entry, const struct settings *settings)
 {
@@ -30,9 +30,9 @@ static __always_inline __u64 target_salt(const struct settings *settings, __be32
 }
 
 /*
- * Like entry_locate(), but for a flow in FLOW_PER_DATAGRAM. One client port has such a flow for each target, so the
- * target is hashed too. Otherwise all these flows would hash to one bucket, and a group with many targets would
- * overfill it.
+ * Like entry_locate(), but also hashes the target. It is used with per-datagram load balancing (FLOW_PER_DATAGRAM),
+ * where one client port has a separate flow for each target. Without the target in the hash, all those flows would land
+ * in one bucket and could overfill it.
  */
 __noinline int entry_locate_by_target(struct flow_entry *entry)
 {
@@ -49,9 +49,10 @@ __noinline int entry_locate_by_target(struct flow_entry *entry)
 }
 
 /*
- * Scans the hash tags of the entry's bucket once, and stores the result in entry->states and entry->id. Later lookups
- * use these hints to skip their search in two cases: the client has no record (as for a SYN), or it has a single,
- * half-open record (as during the rest of the handshake). In all other cases each lookup searches the bucket.
+ * Scans the hash tags in the entry's bucket, and caches the result in entry->states and entry->id. With this cache,
+ * later lookups for the same packet can skip searching the bucket in two common cases:
+ * - The client has no flow record, as is usual for a SYN.
+ * - The client has only one record, which is half open, as is usual during the rest of the handshake.
  */
 static __always_inline void entry_scan_tags(struct flow_entry *entry)
 {
@@ -109,8 +110,8 @@ static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, 
 }
 
 /*
- * Copies the record at index "way" of a bucket into an entry. The caller must already have set the client's address in
- * entry->addresses, because this function sets it only for IPv6.
+ * Copies the flow record at index "way" of a bucket into "entry". An IPv4 copy leaves the client's address in
+ * entry->addresses unchanged, so the caller must already have set that address.
  */
 static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
 {

@@ -24,7 +24,7 @@ static __always_inline bool has_timed_out(const struct flow *flow, const struct 
 static __always_inline __u64 source_difference(const struct flow *one, const struct flow *other)
 {
 	const __u32 source = offsetof(struct flow, source_port);
-	__u64 is_vip = (other->source + 1) >> 8; /* 1 for SOURCE_VIP, else 0, without a branch */
+	__u64 is_vip = (other->source + 1) >> 8; /* computes (other->source == SOURCE_VIP) without a branch */
 
 	barrier_var(is_vip);
 	return (word_at(one, source) ^ word_at(other, source)) << 40 | (one->vip ^ other->vip) * is_vip;
@@ -77,7 +77,7 @@ __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum directio
 
 	if (!entry || !bucket || !has_key(bucket, way_of(id), entry, direction, states))
 		return false;
-	settings = settings_find(); /* looked up only now, to save stack space */
+	settings = settings_find(); /* fetching the settings this late saves BPF stack space */
 	return settings && !has_timed_out(&bucket->flows[way_of(id)], settings, jiffies());
 }
 
@@ -115,8 +115,8 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 			break;
 	}
 	/*
-	 * entry->states is a hint from entry_scan_tags() that lets lookups skip the search. Discard the hint, because
-	 * another CPU may have changed the bucket since that scan.
+	 * No flow was found. Clear the result that entry_scan_tags() cached in entry->states. Another CPU may have
+	 * changed the bucket since that scan, so later lookups must not rely on it.
 	 */
 	entry->states = ANY_STATE;
 	return NO_FLOW;
@@ -142,13 +142,13 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 /* The fast path's lookup key: two 64-bit words that are compared with the record of an established flow. */
 struct established_key {
 	__u64 word; /* the record's first 8 bytes: client address, client port, state and flags */
-	__u64 end; /* the address and port of the VIP or the target, followed by the protocol and family */
+	__u64 end; /* the VIP's address and port (the target's for a reply), then the protocol and family */
 };
 
 /*
- * Returns the record if it matches this key, or else NULL. The returned pointer has a data dependency on the record's
- * first 8 bytes, which hold its state. So the CPU cannot read other fields through that pointer before it has read the
- * state.
+ * Returns the flow record if it matches the key, or else NULL. The record's state must be read before its other fields.
+ * To enforce that order on the CPU, the returned pointer has a data dependency on the record's first 8 bytes, which
+ * hold the state.
  */
 static __always_inline struct flow *match_established(struct flow *flow, const struct established_key *key,
 						      enum direction direction)
@@ -160,8 +160,9 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
 	/*
-	 * This lookup finds a reply by the client's address, so it must skip full-NAT and DSR flows (flow->source is
-	 * not 0). A full-NAT reply is addressed to the translated source, and a DSR reply bypasses this host.
+	 * This lookup matches a reply by its destination, which must be the client's address. So skip flows with full
+	 * NAT or DSR, for which flow->source is not 0. Full-NAT replies go to the translated source address, and DSR
+	 * replies bypass this host.
 	 */
 	if (direction == DIRECTION_REPLY && flow->source)
 		return NULL;
@@ -189,11 +190,11 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 	if (!bucket)
 		return NULL;
 	way = expected == FAMILY_V6 ? pair_of(home->way) : way_of(home->way);
-	if (expected == FAMILY_V6) /* prefetch the second cache line, so that both cache misses overlap */
+	if (expected == FAMILY_V6) /* an IPv6 record spans two cache lines, so load the second one in parallel */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
-		return NULL; /* same client, so this is probably the right flow, but it is not established */
+		return NULL; /* the record has this client but is not a match, so leave it to the general lookup */
 	if (!flow) {
 		way = second_way(way, expected);
 		/*

@@ -45,9 +45,9 @@
 #include "flow/totals.h"
 
 enum flow_event {
-	ON_FLAGS, /* only adds flags */
-	ON_REOPENING_ENDED, /* only clears FLOW_REOPENING */
-	ON_FIRST_PACKET, /* only clears FLOW_PROMOTED */
+	ON_FLAGS, /* sets flags on the flow, but keeps its state */
+	ON_REOPENING_ENDED, /* the client's attempt to reconnect from the same port is over; clears FLOW_REOPENING */
+	ON_FIRST_PACKET, /* the first packet of a flow that was taken over from a peer; clears FLOW_PROMOTED */
 	ON_SYN_ACK,
 	ON_UDP_REPLY,
 	ON_EARLY_FIN,
@@ -82,8 +82,9 @@ static __always_inline __u64 transition(__u64 word, __u32 from, __u8 to, __u8 fl
 }
 
 /*
- * Computes a state transition. "word" is a record's first 8 bytes (flow/word.h), and the result is their value after
- * the event, with the flags in "added" set. An event that the current state does not allow changes nothing.
+ * Computes a flow's next state. "word" is the flow record's first 8 bytes, which include its state and flags (see
+ * flow/word.h). Returns the new value of "word" after the event, with the flags in "added" set. If the current state
+ * does not allow the event, returns "word" unchanged.
  */
 static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 added)
 {
@@ -151,9 +152,9 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 }
 
 /*
- * Whether a flow is an open connection, judging by the state and flags in "word". An idle TCP connection still counts
- * as open. Connection limits, draining and all counts that users see use this definition, which StoredFlow.isOpen()
- * repeats in Java.
+ * Whether a flow counts as an open connection. "word" holds the flow's state and flags. An idle TCP connection still
+ * counts as open. This definition applies to connection limits, draining and all counts that users see. The Java method
+ * StoredFlow.isOpen() implements the same rule.
  */
 static __always_inline bool is_open(const struct flow *flow, __u64 word)
 {
@@ -171,7 +172,7 @@ static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word
 	return flow->mode & MODE_DSR && flags_of(word) & FLOW_FIN_CLIENT;
 }
 
-/* Whether the FIN and RST flags that a peer node has reported for this flow put the flow into FLOW_CLOSING. */
+/* Whether a flow must enter FLOW_CLOSING, given the FIN and RST flags that a peer node has reported for it. */
 static __always_inline bool flags_mean_closing(const struct flow *flow, __u8 flags)
 {
 	return flags & FLOW_CLOSED_BY_TARGET ||
@@ -225,15 +226,15 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 
 #pragma clang loop unroll(disable)
 	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
-		barrier_var(event); /* stops the compiler from precomputing each event's result, which costs stack */
+		barrier_var(event); /* stops the compiler from precomputing each event's result on the BPF stack */
 		barrier_var(added);
 		current = flow_word(flow);
 		next = flow_next(current, event, added);
 		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
 			break;
 		/*
-		 * ON_ACTIVE wakes an idle flow. Refresh the last-seen time before changing the state. Otherwise the
-		 * expiry timer could see the old time and mark the flow as idle (FLOW_SILENT) again.
+		 * ON_ACTIVE means that a packet has arrived on an idle flow. Update the last-seen time before the
+		 * state, or the expiry timer could see the old time and mark the flow as idle (FLOW_SILENT) again.
 		 */
 		if (event == ON_ACTIVE)
 			flow->seen = jiffies();
@@ -292,8 +293,8 @@ static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word,
 }
 
 /*
- * Returns the idle timeout of a flow that has completed its handshake, in jiffies. While the table has spare capacity,
- * a flow may outlive this timeout in the state FLOW_SILENT.
+ * Returns the idle timeout, in jiffies, for a flow that has completed its handshake. A flow that exceeds the timeout
+ * may stay in the flow table, in the state FLOW_SILENT, as long as the table has room.
  */
 __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 {
@@ -313,10 +314,11 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 }
 
 /*
- * Whether the flow is a TCP connection of a proxy with :on-idle :reset. A flow that was taken over from a dead peer is
- * exempt until this node sees one of its packets. Such a flow may only seem idle: if just the peer's process has died,
- * the peer's data path may still be forwarding the connection. If the peer's whole host has died, the answer to a
- * keepalive probe (flow/probe.h) arrives here and ends the exemption.
+ * Whether this flow is to be reset when it is idle. That applies to TCP connections of a proxy with :on-idle :reset.
+ *
+ * A flow taken over from a dead peer (FLOW_PROMOTED) is exempt until this node sees one of its packets. The reason is
+ * that only the peer's Java process may have died, while its data path still forwards the connection. If the peer's
+ * whole host has died, this node receives the answer to a keepalive probe (flow/probe.h), which ends the exemption.
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {
@@ -326,8 +328,8 @@ static __always_inline bool resets_when_idle(const struct flow *flow, const stru
 }
 
 /*
- * Whether :on-idle :reset applies to a flow whose timestamp is this many jiffies old. Packets update the timestamp only
- * once a second, so the real idle time may be up to a second shorter than "idle".
+ * Whether a flow has been idle long enough to be reset (:on-idle :reset). "idle" is the age of the flow's timestamp in
+ * jiffies. Packets update that timestamp only once a second, so the check adds one second to the timeout.
  */
 static __always_inline bool is_due_for_idle_reset(const struct flow *flow, __u32 idle, const struct settings *settings)
 {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The layout of the flow table. The table is keyed by a hash of the client's address and port. Every packet contains
- * these, except for a full-NAT reply, for which flow/port_index.h supplies them. The hash selects a bucket, a preferred
- * position ("way") in the bucket, and a 16-bit tag. Most flows are at their preferred position, so a lookup reads one
- * cache line, or two for IPv6. Other flows are found by searching the bucket's tags. If a bucket is full of confirmed
- * flows, new flows overflow into the next bucket. A flow's id consists of its bucket and position, and never changes.
+ * The layout of the flow table. The table is keyed by a hash of the client's address and port. (A full-NAT reply does
+ * not contain the client's address and port, so flow/port_index.h looks them up first.) The hash selects a bucket, a
+ * preferred position ("way") in the bucket, and a 16-bit tag. Most flows are at their preferred position, so a lookup
+ * reads one cache line, or two for IPv6. Other flows are found by searching the bucket's tags. If a bucket is full of
+ * confirmed flows, new flows overflow into the next bucket. A flow's id consists of its bucket and position, and never
+ * changes.
  *
  * Concurrency:
  * - Records are inserted and freed under their bucket's lock. Half-open and replicated flows are also read and changed
@@ -26,7 +27,7 @@
 #define BUCKETS_TRIED 16 /* the most buckets searched for one flow; the bucket count is a multiple of this */
 #define NO_FLOW -1
 
-/* This tag marks a position that holds the IPv6 addresses of the preceding record, instead of a record of its own. */
+/* The hash tag of a bucket position that holds no flow record, but the IPv6 addresses of the previous record. */
 #define TAG_V6_ADDRESSES 1
 
 /*
@@ -73,7 +74,10 @@ static __always_inline __u64 way_of(__u32 id)
 	return at_most(id & ((1 << WAY_BITS) - 1), FLOW_WAYS - 1);
 }
 
-/* Rounds a position or flow id down to an even position in the bucket. The result is clamped for the verifier. */
+/*
+ * Returns the even position at which an IPv6 record starts, given a position in the bucket or a flow id. The result is
+ * clamped, so that the verifier accepts it as an index.
+ */
 static __always_inline __u64 pair_of(__u32 way)
 {
 	return at_most(way & ((1 << WAY_BITS) - 2), FLOW_WAYS - 2);
@@ -110,8 +114,8 @@ static __always_inline struct tunnel tunnel_of(const struct flow *flow)
 }
 
 /*
- * The address family of a flow's translated packets: the client's, or with MODE_CROSS_FAMILY the other one. It has no
- * branch, because the fast path uses it.
+ * Returns the address family of a flow's packets after NAT. That is the client's family, unless the flow translates
+ * between IPv4 and IPv6 (MODE_CROSS_FAMILY). The code avoids a branch, because it runs in the fast path.
  */
 static __always_inline __u8 translated_family(const struct flow *flow)
 {
@@ -119,13 +123,15 @@ static __always_inline __u8 translated_family(const struct flow *flow)
 	return flow->family ^ (flow->mode & MODE_CROSS_FAMILY) >> 1;
 }
 
-/* The address family of a flow's target. It differs from the client's with a tunnel, and with MODE_CROSS_FAMILY. */
+/*
+ * Returns the address family of a flow's target. With a tunnel or MODE_CROSS_FAMILY, it can differ from the client's.
+ */
 static __always_inline __u8 target_family(const struct flow *flow)
 {
 	return tunnel_of(flow).family ?: translated_family(flow);
 }
 
-/* Returns FAMILY_V6 if the client or the target is IPv6. Such a record takes two positions in its bucket. */
+/* Returns FAMILY_V6 if the flow's client or target is IPv6. An IPv6 record fills two positions in a hash bucket. */
 static __always_inline __u8 record_family(const struct flow *flow)
 {
 	return flow->family == FAMILY_V6 ? FAMILY_V6 : target_family(flow);
@@ -160,9 +166,9 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Returns a bit set of the bucket's positions that have this hash tag. Read it with first_way(). The code compares four
- * 16-bit tags at once, so the bits are not in order: position 4*i+j is bit 16*j+i. The set may also contain the
- * position directly after a match, as a false positive.
+ * Finds the positions in a bucket whose 16-bit hash tag equals "tag", and returns them as a bit set. Decode the set
+ * with first_way(), because the bits are not in order: four tags are compared at once, so position 4*i+j becomes bit
+ * 16*j+i. The set may contain a false positive, namely the position directly after a real match.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -176,7 +182,7 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 
 		ways = ways >> 1 | ((differences - each) & ~differences & each << 15);
 	}
-	return ways >> 8 & 0x007f007f00ff00ffULL; /* masks out the two 16-bit fields that follow the tag array */
+	return ways >> 8 & 0x007f007f00ff00ffULL; /* drops the results for two fields that are not tags */
 }
 
 /*
@@ -188,7 +194,7 @@ static __always_inline __u64 first_way(__u64 ways)
 	__u64 below = (ways & -ways) - 1;
 	__u32 bit;
 
-	barrier_var(below); /* keeps the compiler from using a lookup table, which would need an extra BPF map */
+	barrier_var(below); /* stops clang from counting the bits with a lookup table, which needs a BPF map */
 	below -= below >> 1 & 0x5555555555555555ULL;
 	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
 	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;

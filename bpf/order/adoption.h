@@ -9,9 +9,9 @@
 #include "order/entry.h"
 
 /*
- * Updates a flow that an upgrade has already copied to the new table. The copy takes over the idle time, flags and
- * state that the flow has reached in the old table. If the flow has ended there, the copy ends too, but without an
- * event, so that the end is not reported twice.
+ * Updates the copy of a flow that an upgrade has already moved to the new flow table. The copy gets the current idle
+ * time, flags and state of the original in the old table. If the original has ended, the copy is ended too. No event is
+ * sent for that, because the end would otherwise be reported twice.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
@@ -29,9 +29,9 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether the copy of a flow has already ended in the new table. An ended record with the same addresses and ports may
- * belong to another connection. So the ended record counts as the copy only if its age is within 1/16 s of the original
- * flow's age.
+ * Whether an upgrade has already copied this flow to the new table, and the copy has since ended. An ended record with
+ * the same addresses and ports could also belong to another connection. So the record is taken to be the copy only if
+ * its age is within 1/16 s of the original flow's age.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -67,8 +67,9 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * Two different connections use the same client port, so keep the newer one. If both began in the same
-		 * jiffy, the flow from the old table wins only if it is still established.
+		 * The old and the new flow table hold different connections from the same client port, so keep the
+		 * newer connection. If both began in the same jiffy, prefer the old table's flow only if that flow is
+		 * still established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -113,8 +114,9 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * The field "acknowledgment" is in a union. A UDP flow uses it as target_checked, the time when its target was
-	 * last checked. Some older versions did not set that time, so it is not copied from the old table.
+	 * For UDP flows, the field "acknowledgment" doubles as target_checked, the time when the flow's target was last
+	 * checked. Some older Weir versions left that time unset, so set it here instead of copying it from the old
+	 * table.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

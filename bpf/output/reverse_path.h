@@ -25,7 +25,7 @@
  */
 static __always_inline __u32 route_to_source(hook_context *context, const struct packet *packet, __u32 arrival)
 {
-	/* A length of 1 keeps the lookup from failing because of the path MTU. */
+	/* Use a packet length of 1, so that the route lookup cannot fail with "packet too big". */
 	struct bpf_fib_lookup fib = {
 		.tot_len = 1,
 		.ifindex = arrival,
@@ -42,8 +42,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether a packet's VLAN tag may mean that the packet belongs to the interface "expected", although it arrived on a
- * physical port. This requires "expected" to be a VLAN device, a bridge or a bond.
+ * Whether a VLAN-tagged packet may belong to the interface "expected". Tagged packets are seen on the underlying
+ * physical port, so "expected" is a possible match if it is a VLAN device, a bridge or a bond.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

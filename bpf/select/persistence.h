@@ -43,8 +43,9 @@ __noinline int latest_target(struct persistence *stored)
 }
 
 /*
- * Returns the index of the target in the group whose address matches the persistence entry "stored". Returns -1 if that
- * target has failed or was removed. A draining target is still returned, so that it keeps its clients.
+ * Searches the target group for the server address in the persistence entry "stored", and returns that target's index.
+ * Returns -1 if the target has failed or was removed. A draining target is still returned, so that it keeps its
+ * clients.
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
@@ -63,9 +64,10 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Returns the cache entry that remembers a new client's first target for one to two seconds. A client gets a
- * persistence entry only when a handshake completes. Until then, this cache sends the client's parallel connections to
- * one target, even with round robin or least connections. A SYN flood can do no more harm than to evict cache entries.
+ * Returns a client's entry in a small cache, which remembers the target of a new client for one to two seconds. The
+ * cache is needed because the persistence table learns of a client only when a handshake completes. Until then, the
+ * cache keeps the client's parallel connections on one target, even with round robin or least connections. At worst, a
+ * SYN flood evicts entries from this cache.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {
@@ -109,8 +111,9 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 }
 
 /*
- * Makes the search for another target start at a slot that depends only on the client. Parallel connections that are
- * retried then reach the same target, even before the first of them has updated the persistence entry.
+ * Prepares to retry a connection on another target. The search starts at a lookup table slot that depends only on the
+ * client's address. So all of a client's parallel connections retry on the same target, even before one of them has
+ * updated the persistence entry.
  */
 __noinline int search_by_client(struct packet *packet, struct service *service, struct choice *choice)
 {

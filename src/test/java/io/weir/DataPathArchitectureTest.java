@@ -84,7 +84,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void includes_follow_the_layers() {
+    void no_bpf_file_includes_a_header_from_a_higher_layer() {
         List<String> against = SOURCES.keySet().stream()
                 .flatMap(file -> includes(file).stream()
                         .filter(included -> layer(included) > layer(file))
@@ -102,7 +102,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void the_pipeline_calls_forwarding_modes_only_through_the_mode_header() {
+    void generic_bpf_code_never_calls_the_functions_of_a_forwarding_mode_directly() {
         List<String> ofModes = SOURCES.keySet().stream()
                 .filter(file -> file.startsWith("mode/") && !file.startsWith("mode/mode_"))
                 .flatMap(file -> found(FUNCTION, SOURCES.get(file)))
@@ -118,7 +118,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void only_the_state_header_changes_the_state_of_an_existing_flow() {
+    void only_the_file_state_h_changes_the_state_of_an_existing_flow() {
         assertThat(statesWritten("open_flow.h")).contains("FLOW_SYN_SENT");
         List<String> derived = SOURCES.keySet().stream()
                 .filter(file -> !file.equals("flow/state.h"))
@@ -138,8 +138,8 @@ final class DataPathArchitectureTest {
         words.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
         words.addAll(
                 List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
-        // The clang driver would start one process for each file. With -Xclang, a single process compiles each file
-        // separately.
+        // Pass all headers except the first through -Xclang. One clang process then compiles them all, each on its own.
+        // Otherwise clang would start a new process for each header.
         words.add("bpf/" + headers.getFirst());
         headers.stream().skip(1).forEach(header -> words.addAll(List.of("-Xclang", "bpf/" + header)));
         Run.command(words.toArray(String[]::new));

@@ -27,7 +27,7 @@ public record Configuration(
         notes = List.copyOf(notes);
     }
 
-    /** Returns a copy that has {@code served} as its configuration, and the additional warnings and notes. */
+    /** Returns a copy with the configuration replaced by {@code served}, and with these warnings and notes added. */
     public Configuration with(Desired served, List<String> moreWarnings, List<String> moreNotes) {
         return new Configuration(
                 served,

@@ -31,7 +31,7 @@ public final class ControlCharacters {
         return CONTROL_IN_LINES.matcher(text).replaceAll(String.valueOf(REPLACEMENT));
     }
 
-    /** Returns the text as {@link #escaping} writes it. */
+    /** Replaces control characters, except line feeds and tabs, with Unicode escapes. */
     public static String escape(String text) {
         StringWriter escaped = new StringWriter();
         escaping(new PrintWriter(escaped)).write(text);

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Maps the aliases of cluster members (host names, VIPs, NAT addresses) to their advertised addresses. A peer accepts
- * only one connection of each kind from this node, so a second connection through an alias would close the first one.
- * Aliases expire, because a VIP can move. Times are nanoseconds of a monotonic clock.
+ * Maps the aliases of cluster members (host names, VIPs, NAT addresses) to their advertised addresses. This avoids
+ * dialing one peer under two addresses, which would make the peer close the first of the two connections. Aliases
+ * expire, because a VIP can move. Times are nanoseconds of a monotonic clock.
  */
 final class Aliases {
 

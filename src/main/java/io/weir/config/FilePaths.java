@@ -47,7 +47,7 @@ public final class FilePaths {
         return errors;
     }
 
-    /** Returns all file paths by setting name. They are found by type, so new settings are covered automatically. */
+    /** Returns the value of every setting of type {@link Path}, by setting name. New settings need no change here. */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
         collect(SETTINGS, SettingsKeys.STRUCTURE, settings, found);

@@ -58,7 +58,7 @@ final class HostSetup {
         refresh();
     }
 
-    /** Stops XDP redirects to an interface before detaching, as many drivers accept redirects only with XDP on. */
+    /** Detaches from an interface. Stops XDP redirects to it first, since many drivers need XDP on to accept them. */
     void detach(String name) {
         stopRedirects(name);
         log(sysctls.closeLocalnet(Optional.of(name)));
@@ -72,7 +72,7 @@ final class HostSetup {
         settingsTable.raiseGeneration();
     }
 
-    /** Rereads the interfaces, as attaching XDP can change a NIC's features. Also invalidates cached next hops. */
+    /** Rereads the NICs' features, which can change when XDP is attached. Also invalidates the cached next hops. */
     void refresh() {
         tables.refresh(attachments.names(), attachments.withXdp());
         settingsTable.raiseGeneration();
@@ -89,7 +89,10 @@ final class HostSetup {
         return !forwarded && forwards();
     }
 
-    /** Records a target. Returns true for the first IPv6 or loopback target, so that {@link #prepareAll} must run. */
+    /**
+     * Notes a target's kind of address. Returns true for the first IPv6 target and for the first IPv4 loopback target.
+     * The caller must then run {@link #prepareAll}, because these targets need additional kernel settings.
+     */
     boolean note(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
@@ -108,7 +111,7 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /** Whether IP forwarding is needed: true if any listener so far uses plain NAT, or if there is no listener yet. */
+    /** Whether IP forwarding is needed: true if any listener has used plain NAT, or if there is no listener yet. */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
     }

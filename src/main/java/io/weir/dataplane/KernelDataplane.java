@@ -222,7 +222,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return delayedBindingRefusal;
     }
 
-    /** Invalidates cached next hops. Without a running Weir process, the data path refreshes them every second. */
+    /** Invalidates the cached next hops. (While no Weir process runs, the data path refreshes them every second.) */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -244,7 +244,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** For each DSR VIP with a server on this host, stores the MACs of the VIP's other servers. Thread-safe. */
+    /** Stores the MACs of the remote servers of each DSR VIP that also has a server on this host. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
@@ -266,7 +266,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
             // past their timeout, and open() omits closing connections.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
-            // A flow replicated from a peer (a shadow) also counts, because this node may take it over.
+            // Flows replicated from peers ("shadows") also keep the target in use, as this node may take them over.
             return own <= 0 && shadowTargets.has(target) ? 1 : own;
         });
     }
@@ -296,7 +296,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> counters.tallies(targets));
     }
 
-    /** Returns the table of health checks. Any thread may use it until this object is closed. */
+    /** Returns the BPF map that routes health checks to DSR targets. Any thread may use it until this object closes. */
     public CheckTable checks() {
         return new CheckTable(objects.map(MapShape.CHECKS));
     }
@@ -356,7 +356,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
      * Opens the table of flows replicated from peers, including flows that an earlier process stored. The table must be
      * closed before this object.
      *
-     * @param proxyNames supplies the proxy names by number, as a new map after each change
+     * @param proxyNames supplies a map from proxy number to name; must supply a new map object after each change
      */
     public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
         return KernelErrors.translate(() -> new ShadowTable(
@@ -371,7 +371,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     /**
      * Returns this node's own flows, for replication to peers.
      *
-     * @param proxyNames supplies the proxy names by number, as a new map after each change
+     * @param proxyNames supplies a map from proxy number to name; must supply a new map object after each change
      */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
         return new OwnFlowTable(objects::map, loaded.jiffies(), new ProxyNames(proxyNames), counters, commands);

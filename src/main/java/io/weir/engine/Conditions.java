@@ -34,7 +34,6 @@ public record Conditions(
         Map<GroupName, LeastConnections> balances,
         Map<Endpoint, Tally> tallies) {
 
-    /** The state in which no target has a check result, an override, a circuit or a drain. */
     public static final Conditions NONE =
             new Conditions(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
 

@@ -64,7 +64,7 @@ final class FlowFingerprintSet {
         return slots.get(slot(fingerprint)) != 0;
     }
 
-    /** Whether the set has exactly this flow, including the same target and forwarding details. */
+    /** Whether the set has this flow, and the stored flow also has the same target and forwarding details. */
     boolean containsAsIs(long fingerprint) {
         return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
     }
@@ -118,7 +118,7 @@ final class FlowFingerprintSet {
         int before = size;
         for (int slot = 0; slot < slots.length; slot++) {
             while (isStale(slots.get(slot), buckets)) {
-                clear(slot); // clearing can shift another entry into this slot, hence the loop
+                clear(slot); // this may move another entry into the slot, so the loop checks the slot again
             }
         }
         return before - size;

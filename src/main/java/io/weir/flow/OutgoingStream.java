@@ -15,20 +15,20 @@ import java.util.Deque;
  * any         ── the queue is full, an event was lost, or the peer requests it ──▶ HELLO_SENT, in a new stream
  * </pre>
  *
- * From SYNCING on, each flow event is sent in order. A flow may be sent twice: by the scan and as an event. The later
- * message is then the current one, because scanned flows are queued before any event that happens after they are read.
+ * From SYNCING on, flow events are sent in order. A flow may be sent twice, once by the scan and once as an event. The
+ * last message always has the current state, because the scan queues each flow before any later event for it.
  */
 final class OutgoingStream {
 
     /** The limit for queued and unacknowledged bytes. It is enough for ten seconds at 10,000 events per second. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
-    /** A flow table scan pauses at this many unacknowledged frames, so that its frames do not delay flow events. */
+    /** Pause the flow table scan at this many unacknowledged frames, so that it does not delay live flow events. */
     private static final int WINDOW = 4;
 
     static final long LINGER_NANOS = 2_000_000;
 
-    /** How long to wait for more scanned flows to fill a frame. They are not urgent, and full frames cost less. */
+    /** How long a table scan waits to fill a frame with flows. A scan is not urgent, and full frames are cheaper. */
     private static final long WALK_LINGER_NANOS = 100_000_000;
 
     private static final long HELLO_RETRY_NANOS = 1_000_000_000;
@@ -72,18 +72,20 @@ final class OutgoingStream {
     private long lastSum;
 
     /**
-     * @param events the number of open and close events in the frame, not counting flows from a table scan
-     * @param oldest the time of the first of these events
+     * A frame that was sent to the peer but is not yet acknowledged.
+     *
+     * @param events the number of open and close events in the frame; flows from a table scan do not count
+     * @param oldest the time of the earliest of those events
      */
     private record Sent(int number, int bytes, int events, long oldest, long openings) {}
 
-    // The counters of ReplicationStatus.
+    // Statistics that are reported in ReplicationStatus.
     long bytesSent;
     long restarts;
 
     /**
      * @param table the id of this node's flow table
-     * @param stream the initial stream id; must differ from earlier ids, so that the peer's late answers are ignored
+     * @param stream the first stream id; it must be new, so that late answers to earlier streams can be ignored
      * @param sumNanos the interval at which a checksum of all flows is sent
      */
     OutgoingStream(
@@ -115,7 +117,7 @@ final class OutgoingStream {
         return hasSentAll() && (underway.isEmpty() || underway.getFirst().number() - syncEnd > 0);
     }
 
-    /** Counts the flows that are not sent, because the peer's version does not support them. */
+    /** Returns the number of flows that are withheld from the peer because its Weir version does not support them. */
     long unheld() {
         return own.hidden();
     }
@@ -130,8 +132,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
         }
-        // Events queue up while this process is busy or paused. Add that wait to the flow's age and idle time,
-        // because the peer can only measure the delay of the frame.
+        // The event may have waited while this process was busy or paused. The peer can correct only for the frame's
+        // own delay, so add the event's waiting time to the flow's age and idle time here.
         Duration waited = Duration.ofNanos(now - at);
         if (add(open, waited.toMillis() < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
             batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
@@ -152,8 +154,8 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // The peer adds the frame's delay to the age of each flow, and that delay counts from the frame's first flow. A
-        // flow added much later would therefore appear too old, so it starts a new frame.
+        // The peer adds the frame's delay, measured from its first flow, to the age of every flow in the frame. A flow
+        // that joined the frame much later would appear too old, so start a new frame for such a flow.
         if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }

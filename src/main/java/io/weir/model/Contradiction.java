@@ -27,7 +27,7 @@ public sealed interface Contradiction {
     /** Two SNI routes have the same name. {@code first} is the index of the earlier one. */
     record SniNameTaken(int proxy, int route, int first, String hostname) implements Contradiction {}
 
-    /** The weights do not sum to 100. This is no longer reported, because weights are now relative. */
+    /** Obsolete and never reported: the weights do not sum to 100. Weights are now relative, so any sum is valid. */
     record WrongSum(int proxy, GroupPlace group, int sum) implements Contradiction {}
 
     record TargetTwice(int proxy, GroupPlace group) implements Contradiction {}
@@ -39,7 +39,7 @@ public sealed interface Contradiction {
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
-            /** No longer reported, because a link-local target and its clients may now use different interfaces. */
+            /** Obsolete and never reported: a link-local target is on another interface than its clients. */
             NEEDS_TC,
             /**
              * The target's interface is not in {@code :reply-interfaces}, so Weir would not see the target's replies.
@@ -50,7 +50,6 @@ public sealed interface Contradiction {
             ALIKE
         }
 
-        /** Returns an error message that describes the problem and its fix. */
         public String text() {
             String zone = target.zone().orElse("");
             return switch (why) {
@@ -64,7 +63,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target has the address ::1. This is no longer reported, because all modes now support such targets. */
+    /** Obsolete and never reported: a target has the address ::1. All forwarding modes now support that address. */
     record Loopback(int proxy, Endpoint target) implements Contradiction {
 
         public String text() {
@@ -72,7 +71,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target has no port, but needs a port because its listener has only one port or it has a health check. */
+    /** A target omits its port, which is not allowed with a single-port listener or with a health check. */
     record NoPort(int proxy, Destination target, Why why) implements Contradiction {
 
         public enum Why {
@@ -82,7 +81,6 @@ public sealed interface Contradiction {
             CHECKED
         }
 
-        /** Returns an error message that describes the problem and its fix. */
         public String text() {
             String host = target.text().replaceFirst(":" + Endpoint.ANY_PORT + "$", "");
             return switch (why) {
@@ -115,7 +113,6 @@ public sealed interface Contradiction {
             return ports.first();
         }
 
-        /** The ports as text, such as {@code port 80} or {@code ports 10000-10100}. */
         public String portsText() {
             return (ports.isOnePort() ? "port " : "ports ") + ports;
         }

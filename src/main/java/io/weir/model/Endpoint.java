@@ -90,17 +90,15 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         return port != 0;
     }
 
-    /** Returns this endpoint if it has a port, otherwise a copy with the given port. */
     public Endpoint orPort(int other) {
         return hasPort() ? this : new Endpoint(address, zone, other);
     }
 
-    /** The port number, or {@code any} for an endpoint without a port. */
     public String portText() {
         return hasPort() ? Integer.toString(port) : ANY_PORT;
     }
 
-    /** Written by hand because the record's generated method is slow until the JIT compiler optimizes it. */
+    /** Overridden because a record's generated equals() is slow until the JIT compiler has optimized it. */
     @Override
     public boolean equals(Object other) {
         return this == other

@@ -16,12 +16,12 @@ public final class HeapNeed {
     private static final long GROUP = 2_500;
     private static final long TARGET = 900;
 
-    /** The heap bytes for a target's counters, metrics and state. A target is counted once per proxy that uses it. */
+    /** The heap bytes for a target's counters, metrics and state. Each proxy that uses the target adds this cost. */
     private static final long PROXY_TARGET = 2_500;
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes for a target's own health check. A reload serializes the check with all inherited defaults. */
+    /** The heap bytes per target-specific health check. This is large because a reload serializes all its defaults. */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
@@ -71,7 +71,6 @@ public final class HeapNeed {
         }
     }
 
-    /** Estimates the heap bytes that a node needs for a configuration. */
     public static long of(Desired desired) {
         return NODE
                 + desired.proxies().stream()
@@ -79,7 +78,6 @@ public final class HeapNeed {
                         .sum();
     }
 
-    /** Estimates the heap bytes that one proxy adds. */
     public static long of(Proxy proxy, Settings settings) {
         long endpoints = proxy.targets().map(Target::destination).distinct().count();
         return proxy.listen().listeners() * LISTENER
@@ -94,7 +92,7 @@ public final class HeapNeed {
 
     /** Returns an upper bound for the heap bytes that one target group adds. */
     public static long of(Group group, Settings settings) {
-        return written(group) + group.targets().size() * proxyTarget(true); // assumes that the proxy has health checks
+        return written(group) + group.targets().size() * proxyTarget(true); // the worst case: with health checks
     }
 
     /** Returns an error message if the configuration plus {@code more} bytes exceeds a heap of {@code limit} bytes. */
@@ -118,7 +116,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates the heap bytes to serialize a check: 10 per character. A status code counts as 4 characters. */
+    /** Estimates the heap bytes to serialize a health check, at 10 per character and 4 characters per status code. */
     private static long written(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

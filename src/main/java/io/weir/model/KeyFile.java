@@ -31,8 +31,8 @@ public final class KeyFile {
     }
 
     /**
-     * Returns a key file's name for error messages, or hides it if it could be a secret: users often enter the key in
-     * place of the file name. The name is shown if the file or its directory exists, or if the name has an extension.
+     * Returns a key file's name for error messages. Users often enter the secret key instead of its file name, so the
+     * name is hidden unless the file or its directory exists, or the name has an extension.
      */
     public static String name(Path file) {
         Path folder = file.getParent();

@@ -43,7 +43,7 @@ public record PortRange(int first, int last) implements Comparable<PortRange> {
         return first <= other.last && other.first <= last;
     }
 
-    /** Splits the range into the fewest aligned blocks whose sizes are powers of two. There are at most 30. */
+    /** Splits the range into as few blocks as possible, at most 30. Each is aligned and has a power-of-two size. */
     public List<PortRange> blocks() {
         List<PortRange> blocks = new ArrayList<>();
         for (int next = first; next <= last; ) {

@@ -28,7 +28,7 @@ public final class Rules {
     private final Map<Listener, Integer> listeners = new HashMap<>();
     private final Map<Listener, DisjointPorts<Integer>> ranges = new HashMap<>();
 
-    /** Whether the listener of the proxy that is being checked has several ports. */
+    /** Whether the proxy that is being checked listens on more than one port. */
     private boolean hasPorts;
 
     private boolean hasTunnel;
@@ -41,8 +41,8 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before returns the last valid version of a proxy. Parts that have not changed since then are checked only
-     *     for conflicts with other proxies
+     * @param before returns a proxy's last valid configuration. Unchanged parts of the proxy are then checked only for
+     *     conflicts with other proxies
      */
     public static void check(
             List<Proxy> proxies,
@@ -156,7 +156,7 @@ public final class Rules {
         return listeners;
     }
 
-    /** @param known each route's index in the previous valid version of the proxy, or -1 for a new route */
+    /** @param known for each route, its index in the proxy's last valid configuration, or -1 if the route is new */
     private void sourceRoutes(int proxy, List<SourceRoute> routes, int[] known, Optional<Family> vip) {
         Set<Source> fresh = new HashSet<>();
         for (int i = 0; i < known.length; i++) {
@@ -192,7 +192,7 @@ public final class Rules {
         }
     }
 
-    /** @param known each route's index in the previous valid version of the proxy, or -1 for a new route */
+    /** @param known for each route, its index in the proxy's last valid configuration, or -1 if the route is new */
     private void sniRoutes(int proxy, List<SniRoute> routes, int[] known, Optional<Family> vip) {
         Map<String, Integer> hostnames = new HashMap<>();
         for (int i = 0; i < routes.size(); i++) {
@@ -237,7 +237,7 @@ public final class Rules {
                         || endpoint.address().family() == clients);
     }
 
-    /** Returns the sum of a small group's weights, which may be meant as percentages; empty if the sum is 100. */
+    /** Detects mistyped percentages: returns the sum of the weights if the group is small and the sum is not 100. */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;
@@ -253,7 +253,7 @@ public final class Rules {
         }
     }
 
-    /** Reports targets whose health check has no port to connect to. Only multi-port proxies can have such targets. */
+    /** Reports targets that have no port for their health check. Only a multi-port proxy allows portless targets. */
     private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;

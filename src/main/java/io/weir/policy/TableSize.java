@@ -15,10 +15,10 @@ public final class TableSize {
 
     private static final int USUAL_MINIMUM = 4099;
 
-    /** The number of slots to give the lowest-weight target, so that rounding changes its share by at most 0.5 %. */
+    /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** Groups above this size get at most {@link #LARGEST_FOR_MANY} slots. Filling the largest table takes 30 ms. */
+    /** Groups with more targets get at most {@link #LARGEST_FOR_MANY} slots, as a maximal table takes 30 ms to fill. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;

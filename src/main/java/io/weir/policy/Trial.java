@@ -21,7 +21,7 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     /**
      * Starts the trial of a circuit that has become half-open.
      *
-     * @param usual the target's normal load: its connections in the error window when the circuit opened
+     * @param usual the number of connections that the target got in the last error window before the circuit opened
      * @param wanted the number of trial connections to let through
      */
     static Trial start(long usual, int wanted, long now) {
@@ -54,7 +54,7 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings));
     }
 
-    /** The time at which the target reaches its full weight, given that the weight doubles at each step. */
+    /** Returns when the target will reach its full weight. Its weight doubles every {@code stepMs} milliseconds. */
     long fullAt(long stepMs) {
         int needed = 0;
         while (firstShare * (1L << needed) < 1) {

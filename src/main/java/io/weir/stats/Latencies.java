@@ -65,7 +65,6 @@ public final class Latencies {
         return all;
     }
 
-    /** Returns the distribution of handshake times for each target. */
     public Map<Endpoint, Distribution> handshakes() {
         Map<Endpoint, Distribution> all = new TreeMap<>();
         targets.forEach(
@@ -73,7 +72,6 @@ public final class Latencies {
         return all;
     }
 
-    /** Discards the data of all targets except the given ones. */
     public void keep(Set<Endpoint> known) {
         targets.keySet().retainAll(known);
     }

@@ -150,7 +150,7 @@ final class LogFormat {
                 + line.last().map(field -> " " + field.getValue()).orElse("");
     }
 
-    /** Formats text as an ASCII-only JSON string (RFC 8259, section 7). The common log format quotes the same way. */
+    /** Quotes text as an ASCII-only JSON string (RFC 8259, section 7). Also used for the common log format. */
     private static String quoted(String text) {
         return '"' + escaped(text) + '"';
     }

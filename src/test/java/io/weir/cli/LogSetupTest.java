@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Each case runs in its own process, because Logback is configured only once per process. */
+/** Tests the logging setup. Each test starts a new JVM, because Logback is configured only once per process. */
 class LogSetupTest {
 
     private static final String OWN = """

@@ -24,7 +24,7 @@ public record MachineState(String load, long ticks, long idle, long steal, long 
             String[] fields =
                     Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +");
             long all = 0;
-            for (int i = 1; i <= 8; i++) { // the fields from "user" to "steal"
+            for (int i = 1; i <= 8; i++) { // sums the CPU time columns of /proc/stat, from "user" to "steal"
                 all += Long.parseLong(fields[i]);
             }
             long waited = 0;

@@ -130,7 +130,7 @@ final class Site {
         }
     }
 
-    /** Changes which nodes receive the packets. */
+    /** Picks a new random routing, which changes the nodes that receive the clients' packets. */
     void reroute() {
         shuffle = world.random().nextInt(4);
     }
@@ -175,8 +175,8 @@ final class Site {
     }
 
     /**
-     * Waits for the replication lag, then records which hosts know the connection. The simulation later checks that
-     * these hosts never send the connection to a different target.
+     * Waits for the maximum replication lag, then records which hosts have the connection's flow. The simulation later
+     * checks that these hosts never send the connection to a different target.
      */
     private void recordReplicas(Conversation conversation) {
         world.in(
@@ -228,8 +228,8 @@ final class Site {
     }
 
     /**
-     * Picks a target for a new connection. Some TCP connections are simulated as SNI-routed, so they have a TCP
-     * sequence offset. These connections all get the same target, which forces replication to tell them apart by the
+     * Picks a target for a new connection. Some TCP connections are simulated as SNI-routed, which gives them a TCP
+     * sequence offset. All SNI-routed connections get the same target, to test that replication also compares the
      * offset.
      */
     private Way way(NodeId node, Key key) {

@@ -101,7 +101,8 @@ abstract class DashboardCases {
         Crowding(ControlSite control) {
             clients = Thread.ofPlatform().start(() -> {
                 while (!ended) {
-                    // This test checks the page, so a connection that fails on a busy machine does not matter.
+                    // Ignore the answer. The test checks only the dashboard, and connections may fail on a busy
+                    // machine.
                     control.ask();
                     LockSupport.parkNanos(PAUSE_NANOS);
                 }

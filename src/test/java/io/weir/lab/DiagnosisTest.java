@@ -229,7 +229,7 @@ class DiagnosisTest extends TraceCases {
 
     @Test
     @Order(9)
-    void a_flood_is_counted_completely_but_logged_at_a_bounded_rate() {
+    void all_failed_connections_of_a_flood_are_counted_but_their_logging_is_rate_limited() {
         int clients = 3000;
         long began = System.nanoTime();
         flood(clients);
@@ -346,7 +346,7 @@ class DiagnosisTest extends TraceCases {
                 "it is the backup",
                 () -> console.get("status").findValuesAsText("role").contains("backup"));
 
-        // top gets its own process, because it would use the terminal of the test's JVM.
+        // Run "weir top" as a separate process. Inside the test's JVM, it would take over that JVM's terminal.
         for (Program.End end : List.of(
                 weir.command("connections"),
                 weir.start(List.of(), "top", "-n", "1").end())) {

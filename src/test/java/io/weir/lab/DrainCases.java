@@ -78,7 +78,7 @@ abstract class DrainCases {
     }
 
     @Test
-    void with_per_datagram_a_drain_takes_effect_at_once_and_does_not_wait_for_the_udp_timeout() throws Exception {
+    void draining_a_target_of_a_per_datagram_proxy_does_not_wait_for_the_udp_timeout() throws Exception {
         ControlSite control = shared.withNewService(
                 2, ":per-datagram true :algorithm :round-robin :udp-timeout-sec 600", ":drain-check-interval-ms 100");
         Console console = control.console();

@@ -53,7 +53,7 @@ public final class Host {
         }
     }
 
-    /** One thread that stays in the network namespace of its creator. */
+    /** Returns a single-thread executor whose thread stays in the caller's network namespace. */
     private static ThreadPoolExecutor threadHere() {
         ThreadPoolExecutor thread = new ThreadPoolExecutor(
                 1,
@@ -82,7 +82,7 @@ public final class Host {
         return lab;
     }
 
-    /** Does work on a thread inside the namespace. Sockets and threads that it creates stay inside. */
+    /** Runs a task on a thread in the namespace. Sockets and threads that the task creates inherit the namespace. */
     public <T> T in(Callable<T> work) {
         return result(inside.submit(work));
     }
@@ -155,7 +155,7 @@ public final class Host {
         sysctl("net.ipv4.ip_local_port_range=" + first + " " + (first + count - 1));
     }
 
-    /** The first port that the host's clients use. */
+    /** Returns the first port of the host's ephemeral port range. */
     int firstPort() {
         return Integer.parseInt(run("sysctl -n net.ipv4.ip_local_port_range").split("\\s")[0]);
     }
@@ -248,7 +248,7 @@ public final class Host {
         Run.command("ip", "-n", namespace, "-6", "route", "flush", "cache");
     }
 
-    /** Opens sockets whose IPv4 packets never have the DF flag. Accepted connections inherit that. */
+    /** Runs {@code opening} so that its sockets, and the connections they accept, never set the IPv4 DF flag. */
     <T> T withoutDontFragment(Callable<T> opening) {
         sysctl("net.ipv4.ip_no_pmtu_disc=1");
         try {

@@ -40,7 +40,7 @@ public final class Program implements AutoCloseable {
         return new Program(what, process, true);
     }
 
-    /** Starts a process whose output the caller reads by {@link #bytes}. */
+    /** Starts a process without recording its stdout. The caller reads the raw output with {@link #bytes}. */
     static Program startForBytes(String what, List<String> words) {
         return start(what, words, false);
     }

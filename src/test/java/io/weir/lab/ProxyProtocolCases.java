@@ -98,7 +98,7 @@ abstract class ProxyProtocolCases {
             Office.CLIENT.both().forEach(client -> office.near.route(client, Office.BALANCER.like(client)));
         }
         Lab lab = office.lab;
-        lab.write("nginx.log", ""); // removes the lines of an earlier mode
+        lab.write("nginx.log", ""); // clears the log, which earlier tests have written to
         Tenant.start(office.near, "tenant", 7001);
         office.near.start(
                 "nginx",

@@ -44,7 +44,7 @@ class RunningNodeTest {
         pins = weir.pins().toString();
         detach = new DetachCheck(site.balancer(), weir, "front");
         file = site.lab().write("weir.edn", config("")).toString();
-        site.balancer().run("chmod 600 " + file); // avoids a warning about the API key
+        site.balancer().run("chmod 600 " + file); // otherwise Weir warns that others can read the API key
         node = weir.start(List.of(), "run", file, "--watch");
         node.await(line -> line.contains(" ready: "));
     }
@@ -179,11 +179,12 @@ class RunningNodeTest {
 
         @Test
         @Order(3)
-        void detach_after_sigterm_leaves_nothing_in_tc_mode_once_the_vips_are_gone() {
+        void detach_removes_the_whole_tc_data_path_after_the_node_has_stopped_and_its_vips_are_gone() {
             site.balancer()
                     .ip("addr del " + Site.VIP_V4 + "/32 dev front", "addr del " + Site.VIP_V6 + "/128 dev front");
 
-            // The roles file holds keepalived's last report. It is not part of the data path, so detach may keep it.
+            // The file ROLES stores the VRRP roles that keepalived last reported. It is not part of the data path, so
+            // "weir detach" may leave it behind.
             detach.assertDetachLeavesNothing(RuntimeFile.ROLES);
 
             BadStartTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);

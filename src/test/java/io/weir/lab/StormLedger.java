@@ -31,8 +31,8 @@ final class StormLedger {
     }
 
     /**
-     * Returns the bit mask of all servers that were allowed to answer on the port at any time since the configuration
-     * change with the index {@code then}.
+     * Returns a bit mask of the servers that were allowed to answer on the port at any time since change number
+     * {@code then} of the configuration.
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);

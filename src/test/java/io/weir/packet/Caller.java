@@ -95,7 +95,7 @@ final class Caller {
         return bytes(0, stream.length);
     }
 
-    /** The segment with the client's bytes in this range, as the data path generates it on the client's behalf. */
+    /** Returns the segment that the data path generates to resend this range of the client's bytes. */
     Packet fed(int from, int to) {
         return bytes(from, to).withIdentification(0);
     }
@@ -210,10 +210,7 @@ final class Caller {
                 .answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
     }
 
-    /**
-     * Expects the data path to send its first SYN to the target, instead of forwarding the client's packet that
-     * {@code step} checks.
-     */
+    /** Expects the data path to send a SYN to the target in place of the client packet that {@code step} injects. */
     void calls(Step step) {
         step.counting(target, Count.SYNS).sent(story.forwarded(call(), target));
     }
@@ -222,7 +219,7 @@ final class Caller {
         calls(story.client(segment).reading(outcome));
     }
 
-    /** Completes the client's handshake, and sends the hello in one segment. */
+    /** Completes the client's handshake, and sends the ClientHello in one segment. */
     void calls() {
         opens();
         calls(hello(), Outcome.ROUTED);
@@ -244,7 +241,8 @@ final class Caller {
     }
 
     /**
-     * Expects the data path to consume the packet of {@code step}, and to send these buffered segments to the target.
+     * Expects the data path to drop the packet that {@code step} injects, and to send the buffered client data in
+     * {@code segments} to the target.
      */
     void replays(Step step, List<Packet> segments) {
         step.feeding(segments).dropped(HELLO_TAKEN);
@@ -252,8 +250,8 @@ final class Caller {
     }
 
     /**
-     * Sends the target's SYN-ACK, expects the buffered client data to be resent, and then exchanges data in both
-     * directions. Use this method only if the data path has not acknowledged any client data.
+     * Sends the target's SYN-ACK, expects the data path to resend the buffered client data, and then exchanges data in
+     * both directions. Use this method only if the data path has not yet sent the client an ACK for any data.
      */
     void isAnswered() {
         replays(confirmed(story.target(synAck())), replay(offeredMss));
@@ -309,8 +307,9 @@ final class Caller {
     }
 
     /**
-     * Checks that this connection's SNI routing timer fires after the given time and no sooner. The timer injects an
-     * empty segment on the client's behalf. Returns the step that checks how the data path handles that segment.
+     * Checks that this connection's timeout expires after the given time and no sooner. At a timeout, the data path
+     * injects an empty segment that appears to come from the client. Returns a step for checking how it handles that
+     * segment.
      */
     Step isWokenAfter(double seconds) {
         Packet wakeup = fed(stream.length, stream.length);

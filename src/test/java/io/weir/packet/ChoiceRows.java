@@ -184,7 +184,10 @@ final class ChoiceRows {
                 true);
     }
 
-    /** Returns a source route for a host's network. The host bits are left set, to test that they are ignored. */
+    /**
+     * Returns a source route for the subnet of {@code role}. Its prefix keeps the host bits, to test that they are
+     * ignored.
+     */
     private static Setup.SourceRoute route(Story story, int proxy, Role role, int bits4, int bits6, int group) {
         return new Setup.SourceRoute(proxy, role.address(story.family()), story.v4() ? bits4 : bits6, group, false);
     }

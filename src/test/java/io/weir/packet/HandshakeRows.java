@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 final class HandshakeRows {
 
     /**
-     * The maximum distance between the target's initial sequence number and an ACK number that completes the handshake.
+     * A client's ACK completes the handshake only if it is at most this far past the target's initial sequence number.
      */
     private static final int WINDOW = 65536;
 

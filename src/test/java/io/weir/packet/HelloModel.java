@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path may connect to a target now. It need not always wait for a server name: if the client's
-     * stream matches no SNI route, it may connect to the default target once the first bytes have arrived.
+     * Whether the data path may connect to a target now. If the client's stream matches no SNI route, the data path
+     * need not wait for a server name: it may connect to the default target as soon as the first bytes have arrived.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

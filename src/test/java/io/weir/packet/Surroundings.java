@@ -13,8 +13,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * The network namespace of the load balancer, with interfaces, addresses, routes and neighbours for each {@link Role} and {@link
- * Side}.
+ * The load balancer's network namespace in packet tests. It has the interfaces, addresses, routes and neighbour entries
+ * for each {@link Role} and {@link Side}.
  */
 public final class Surroundings implements AutoCloseable {
 
@@ -36,7 +36,8 @@ public final class Surroundings implements AutoCloseable {
                 }
             }
             change(forwarding() + "ip -batch - <<END\n" + interfaces() + addresses() + neighbours() + routes() + "END");
-            // The executor starts its thread for the first task, and that thread inherits the caller's namespace.
+            // Submit an empty task from inside the namespace. That starts the executor's thread, which inherits the
+            // namespace.
             NetworkNamespace.run(namespaces.path(BALANCER), () -> thread.submit(() -> {}));
             inside(() -> {
                 for (Side side : Side.values()) {

@@ -36,10 +36,10 @@ class WaitingTest extends SurroundedTest {
     private static final int PIECE = 512;
     private static final int MOST = 512;
 
-    /** TC_ACT_REDIRECT. */
+    /** The TC return code TC_ACT_REDIRECT. */
     private static final int SENT = 7;
 
-    /** TC_ACT_SHOT. */
+    /** The TC return code TC_ACT_SHOT. */
     private static final int DROPPED = 2;
 
     /** The offset of cb[3] in struct __sk_buff, which holds the time at which a fragment began to wait. */
@@ -96,7 +96,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_fragment_queue_accepts_no_fragment_until_the_queued_ones_are_presumed_lost(Family family) {
+    void a_full_fragment_queue_accepts_fragments_again_only_after_a_period_of_inactivity(Family family) {
         runWithQueue(family, story -> {
             Packet datagram = story.udp(CLIENT, VIP, 1400);
             for (int i = 0; i < MOST; i++) {
@@ -144,7 +144,7 @@ class WaitingTest extends SurroundedTest {
         context.set(JAVA_INT.withByteAlignment(1), SINCE, context.get(JAVA_INT.withByteAlignment(1), SINCE) - Setup.HZ);
     }
 
-    /** Simulates more than a second without any fragment in the queue. */
+    /** Backdates the fragment queue's last activity by two seconds, so that its fragments are presumed lost. */
     private static void beSilent(Story story) {
         try (Arena arena = Arena.ofConfined()) {
             BpfMap lines = story.path().objects().map(MapShape.WAITING_LINES);
@@ -160,8 +160,8 @@ class WaitingTest extends SurroundedTest {
     }
 
     /**
-     * Simulates one round trip of a queued packet. The data path queues a packet by sending it in a loop between two
-     * interfaces.
+     * Runs a waiting packet through the data path once more, and checks that the packet is sent on. The data path keeps
+     * a packet waiting by sending it in a loop between two interfaces.
      */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);

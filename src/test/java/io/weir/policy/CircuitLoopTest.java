@@ -21,7 +21,7 @@ class CircuitLoopTest {
             new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
 
     @Test
-    void a_circuit_never_opens_or_closes_faster_than_its_reset_timeout() {
+    void an_opened_circuit_breaker_stays_open_for_at_least_its_reset_timeout() {
         Seed.times(500, CircuitLoopTest::opensSlowly);
     }
 
@@ -89,9 +89,9 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // Each half-open phase should admit 3 trial connections. The breaker reads the counters only once a second, so
-        // it may admit traffic for one second too long. A half-open circuit gets a quarter of the 20 connections per
-        // second, so that adds 5 connections.
+        // Each half-open phase should admit 3 trial connections. But the breaker reads the counters only once a second,
+        // so it may admit one extra second of traffic. That adds up to 20 / 4 connections, because clients open 20 per
+        // second and a half-open target gets a quarter of them.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -57,7 +57,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_tcp_check_passes_when_the_connection_is_answered() {
+    void a_tcp_check_passes_if_the_server_answers_the_SYN() {
         try (FakeServer server = FakeServer.of(FakeServer.SILENT)) {
             CheckResult result = checks.tcp(server.endpoint(), AMPLE);
             assertThat(result).isInstanceOf(CheckResult.Passed.class);
@@ -78,7 +78,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_silent_host_fails_as_a_timeout() throws Exception {
+    void a_tcp_check_reports_a_timeout_if_the_host_does_not_answer() throws Exception {
         try (ServerSocket full = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             List<Socket> filling = fill(full);
             Endpoint place = Endpoint.of("127.0.0.1", full.getLocalPort());
@@ -239,7 +239,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_target_configured_by_name_is_checked_with_that_name() {
+    void a_check_sends_the_host_name_of_its_target_as_the_host_header_and_tls_name() {
         Target named =
                 new Target(new Destination.Named("shop.example", 80, Duration.ofSeconds(30)), 100, Optional.empty());
         Endpoint usual = Endpoint.of("10.0.0.1", 80);

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses a simulated clock and a fake resolver. */
+/** Tests the periodic DNS lookups of host names, with a simulated clock and a fake resolver. */
 class NameWatchTest {
 
     private static final long SECOND = 1_000_000_000;
@@ -93,7 +93,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_new_name_is_looked_up_at_once_in_both_families() {
+    void a_new_host_name_is_resolved_at_once_to_both_ipv4_and_ipv6_addresses() {
         NameWatch watch = watching("web", found("10.0.0.2", "10.0.0.1"), found("2001:db8::1"));
         assertThat(world.reported).containsExactly("resolved web [10.0.0.1, 10.0.0.2, 2001:db8::1]");
         assertThat(watch.firstLookup("web").orElseThrow().toCompletableFuture()).isCompleted();

@@ -13,8 +13,8 @@ import java.util.Optional;
 final class Counts {
 
     /**
-     * How long to wait for the counts to match. After a failover, a node needs this time to probe the connections that
-     * it took over and find those that have closed.
+     * How long to wait for the nodes' connection counts to match the servers' sockets. After a failover, a node needs
+     * this long to probe the connections that it took over, and so to learn which of them have closed.
      */
     private static final Duration SETTLING = Duration.ofSeconds(25);
 
@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // With VRRP, the master alone must count every connection, because its connection limits and admin commands
-        // ignore the other nodes' counts. The list "counts" is indexed by node.
+        // With VRRP, the master's own count must include every connection. This matters because connection limits and
+        // admin commands on the master ignore the other nodes' counts. "counts" has one entry per node.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);
@@ -77,8 +77,8 @@ final class Counts {
     }
 
     /**
-     * Whether Weir must count this open connection. In direct server return, Weir stops counting it at the client's
-     * FIN. With {@code :on-idle :reset}, Weir stops just before the endpoints get their RSTs.
+     * Whether this connection must appear in Weir's count of open connections. It need not appear if it may have been
+     * lost, if it is about to be reset for being idle, or if its client has sent a FIN in direct server return mode.
      */
     static boolean isCertain(History history, Connection connection) {
         return !history.mayBeLost(connection)

@@ -34,10 +34,11 @@ import java.util.function.BooleanSupplier;
 /**
  * One backend server of a test service.
  *
- * <p>A TCP client sends an optional TLS ClientHello, then {@link #OPEN} with its connection ID. The server answers with
- * its number. Further requests are {@link #ECHO} with a length and data, {@link #CLOSE} and {@link #RESET}.
+ * <p>A TCP client sends an optional TLS ClientHello, then {@link #OPEN} and a connection ID. The server answers with
+ * the server number. Further requests are {@link #ECHO} (with a length and data), {@link #CLOSE} and {@link #RESET}.
  *
- * <p>A UDP request begins with the connection ID. The server echoes it, with the last byte replaced by its number.
+ * <p>A UDP request begins with the connection ID. The server echoes the request, but replaces the last byte with the
+ * server number.
  */
 final class Server implements AutoCloseable {
 

@@ -25,7 +25,7 @@ public final class BpfElf {
     private static final int LOAD_WIDE = 0x18;
     private static final int MOVE_REGISTER = 0xbf;
 
-    /** The source register value that marks a call to a function of the object, rather than to a helper. */
+    /** In a call instruction, this source register value means a BPF-to-BPF call instead of a kernel helper call. */
     private static final int PSEUDO_CALL = 1;
 
     private final ByteBuffer file;
@@ -101,7 +101,7 @@ public final class BpfElf {
             Instruction one = code.get(index);
             int at = function.start() + index * INSTRUCTION_BYTES;
             if (one.opcode() == CALL && one.source() == PSEUDO_CALL) {
-                // Without a relocation, the offset is relative to the call instruction.
+                // If the call has no ELF relocation, its immediate is an offset from the call instruction.
                 Symbol base = relocation(function.section(), at).orElse(new Symbol("", 0, function.section(), at, 0));
                 callees.add(functionAt(base.section(), base.value() + (one.immediate() + 1) * INSTRUCTION_BYTES));
             } else if (one.opcode() == LOAD_WIDE) {

@@ -135,7 +135,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Events that wait until earlier route changes are sent, so that no weight event precedes its cause. */
+        /** Events held back until earlier route changes are sent, because a route change may have caused them. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {
@@ -207,7 +207,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** Returns a check of whether a stream may stay open. {@link #disconnectAll} and {@link #close} make it false. */
+    /** Returns a condition that stays true until {@link #disconnectAll} or {@link #close} ends the open streams. */
     BooleanSupplier admitted() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;
@@ -266,13 +266,13 @@ public final class EventStreams implements AutoCloseable {
 
     /**
      * The route changes that are still to be sent to one client of the event stream. A reload can change thousands of
-     * routes. So all backlogs share one list of those changes, and each client reads a few entries at a time.
+     * routes, so the list of changes is not copied: each client's backlog iterates over the same shared list.
      */
     static final class RouteBacklog implements AutoCloseable {
 
         /**
-         * The maximum number of unsent changes. If more changes arrive while the backlog is over this limit, the backlog is
-         * discarded. The limit exists because unsent changes keep old configurations in memory.
+         * The maximum number of unsent route changes. A longer backlog is discarded when the next change arrives. The
+         * backlog must be limited because each unsent change keeps an old configuration in memory.
          */
         static final int MAX_BEHIND = 32_768;
 

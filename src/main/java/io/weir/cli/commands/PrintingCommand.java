@@ -20,7 +20,6 @@ abstract class PrintingCommand extends Subcommand {
         return json;
     }
 
-    /** Prints the value as JSON if {@code --json} is given. Otherwise runs {@code text}, which prints it as text. */
     final void show(Object value, Runnable text) {
         if (json) {
             out().println(CliJson.write(value));

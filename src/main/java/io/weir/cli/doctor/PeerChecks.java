@@ -82,7 +82,7 @@ public final class PeerChecks {
         };
     }
 
-    /** Checks that this host's firewall rules admit peers. Connecting to a peer tests only the other direction. */
+    /** Checks that this host's firewall admits connections from peers, which an outgoing connection cannot test. */
     public List<Finding> firewall(Network network) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return cluster.seeds().stream()

@@ -34,7 +34,7 @@ record ReplyRouteChecks(Desired desired, Network network) {
 
     List<Finding> examine(BgpStatus status) {
         if (status.trouble().isPresent()) {
-            return List.of(); // VipChecks reports the BIRD error
+            return List.of(); // BIRD has a problem, which the class VipChecks already reports
         }
         return status.sources().stream()
                 .flatMap(source -> status.isExported(source)

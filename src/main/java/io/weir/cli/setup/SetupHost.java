@@ -172,7 +172,7 @@ public final class SetupHost implements Network {
         void run() throws IOException;
     }
 
-    /** Checks the free space directly, because Java has no exception type for ENOSPC. */
+    /** Detects a full disk by its free space, because Java has no exception type for ENOSPC. */
     private static boolean isDiskFull(Path file) {
         return OwnFiles.nearestExisting(file).toFile().getUsableSpace() == 0;
     }

@@ -91,8 +91,8 @@ final class LocalDecisions {
 
     /**
      * Whether to send a check result to peers. A failure is sent unless this node has already reported it. A success is
-     * sent only to replace a failure report, and only if that report is no longer trusted or this node's previous check
-     * failed. This keeps the first check of a starting node from overruling a live peer.
+     * sent only if the cluster has a failure report, and either that report is no longer trusted or this node's
+     * previous check failed. So a newly started node cannot overrule a live peer with its first check.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** Converts the health check of an HAProxy backend. */
 final class HaproxyCheck {
 
-    /** An anonymous LDAPv3 bind request, and the result code "success" of its response. */
+    /** An anonymous LDAPv3 bind request, in hex. The next constant is the "success" result code in the response. */
     private static final String LDAP_BIND = "300c020101600702010304008000";
 
     private static final String LDAP_SUCCESS = "0a0100";
@@ -171,7 +171,7 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /** Wraps an external-check command in sh, to give it HAProxy's arguments and main environment variables. */
+    /** Converts an external-check. A shell wrapper passes it HAProxy's arguments and main environment variables. */
     private void external(Directive rule, Map<String, String> keys) {
         keys.put(
                 "command",
@@ -290,7 +290,7 @@ final class HaproxyCheck {
             keys.put(
                     "expect",
                     what.equals("string") ? Forms.payload(expected.getLast()) : Forms.regex(expected.getLast()));
-            if (!isFurther) { // HAProxy accepts any HTTP status if its only expect rule tests the body.
+            if (!isFurther) { // If the only expect rule tests the body, HAProxy accepts any HTTP status.
                 keys.put("expected-codes", "[\"200-599\"]");
             }
         } else {

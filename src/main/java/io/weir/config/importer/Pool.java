@@ -15,7 +15,7 @@ final class Pool {
 
     final Directive origin;
     final List<Server> servers = new ArrayList<>();
-    /** The configuration keys that a proxy needs in order to use this pool, with their values as EDN. */
+    /** The Weir options that a proxy needs in order to use this pool. The values are EDN text. */
     final Map<String, String> options = new LinkedHashMap<>();
 
     Pool(Directive origin) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi/diagnosis.h}. A struct that contains a {@code flow_ends} has it at offset 0. */
+/** The struct layouts of {@code bpf/abi/diagnosis.h}. An embedded {@code struct flow_ends} is always at offset 0. */
 public final class DiagnosisAbi {
 
     public static final int NO_PROXY = -1;
@@ -17,7 +17,6 @@ public final class DiagnosisAbi {
 
     private DiagnosisAbi() {}
 
-    /** The client, VIP and target of a connection. */
     public static final class FlowEnds {
         public static final Layout LAYOUT = Layout.of("flow_ends");
         public static final Field CLIENT = LAYOUT.field("client");

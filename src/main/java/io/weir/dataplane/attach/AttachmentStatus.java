@@ -24,7 +24,7 @@ final class AttachmentStatus {
 
     private static final Logger LOG = LoggerFactory.getLogger(AttachmentStatus.class);
 
-    /** Listing TC programs takes a kernel lock, so the result is cached for this long. */
+    /** How long the list of an interface's TC programs is cached. Reading that list takes a kernel lock. */
     private static final Duration REFRESH = Duration.ofSeconds(10);
 
     private static final String SEES_FIRST =

@@ -35,7 +35,7 @@ public record KernelRequirements(KernelVersion version, String architecture) {
                 : refusedProgram(refused));
     }
 
-    /** Explains that the kernel refuses a program. Empty if this process lacks a capability, such as CAP_PERFMON. */
+    /** Returns a message that the kernel refuses a BPF program. Empty if a missing capability may be the cause. */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())

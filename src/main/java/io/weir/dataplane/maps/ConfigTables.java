@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The configuration maps, which the engine's thread writes. An {@link Image} is their content as Java objects. */
+/** The BPF maps that hold the configuration. The engine's thread writes them; {@link Image} models their content. */
 public final class ConfigTables implements AutoCloseable {
 
     private final TargetTable targets;
@@ -40,7 +40,7 @@ public final class ConfigTables implements AutoCloseable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param sourcesOfFlows returns the full-NAT source addresses that flows use, as keys of the map {@code sources}
+     * @param sourcesOfFlows supplies the {@code sources} map keys of the source NAT addresses that flows still use
      */
     public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
@@ -62,8 +62,8 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /**
-     * Writes the map contents that are derived from other maps: the set of target addresses, and the {@link VipFilter}.
-     * A filter from an earlier process is kept. Only the process that owns the maps may call this.
+     * Initializes the map contents that are derived from other maps: the set of target addresses, and the
+     * {@link VipFilter} unless an earlier process has left one. Only the process that owns the maps may call this.
      *
      * @param addFlows adds the VIPs of existing flows to a new filter, because flows outlive their listeners
      */

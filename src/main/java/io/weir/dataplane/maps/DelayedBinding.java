@@ -25,8 +25,8 @@ public final class DelayedBinding {
      * because clients may hold cookies that were made with it.
      *
      * <p>If the kernel refuses the program, packets that need SNI routing are dropped, so that no client reaches the
-     * wrong targets. The previous Weir version's SNI program cannot be kept instead, because it would share scratch
-     * memory with the new main program, whose memory layout may differ.
+     * wrong targets. Keeping the previous version's SNI program is not an option: it shares scratch memory with the
+     * main program, and the new main program may lay out that memory differently.
      *
      * @return the reason if the kernel refuses the program
      * @throws io.weir.linux.KernelException if loading fails for another reason
@@ -49,7 +49,7 @@ public final class DelayedBinding {
         return refusal;
     }
 
-    /** Sets the veth interface through which the SNI timer packet circulates; 0 means none. */
+    /** Sets the veth interface on which a packet loops to drive the timers of SNI routing; 0 means none. */
     public static void writeTickInterface(BpfObjects objects, int interfaceIndex) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         MemorySegment state = map.get(0);

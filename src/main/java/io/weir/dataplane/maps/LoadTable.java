@@ -9,7 +9,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** The targets' connection counts and limits. It is memory-mapped, so setting a limit does not overwrite a count. */
+/**
+ * Each target's connection count and limit. The BPF map is memory-mapped, so that a limit can be written alone, without
+ * overwriting the count that the data path is updating.
+ */
 public final class LoadTable implements TargetLoads, AutoCloseable {
     private final MappedArray loads;
     private Set<Integer> limited = Set.of();

@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
 /** The maps {@code services} and {@code ranges}, which hold the listeners, and {@code routes} for source routes. */
 final class ServiceTable {
 
-    /** The number of bits before the client prefix in a route's LPM key. They hold the proxy and address family. */
+    /** The length in bits of the proxy and address family fields, which precede the prefix in a route's LPM key. */
     private static final int SCOPE_BITS = 32;
 
     /** The number of bits before the port in the LPM key of a port range. */
@@ -99,7 +99,7 @@ final class ServiceTable {
         return found;
     }
 
-    /** Returns the keys in the map {@code sources} of all source addresses that listeners use. */
+    /** Returns the source NAT addresses that listeners use, as their keys in the BPF map {@code sources}. */
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
         List.of(services, ranges)

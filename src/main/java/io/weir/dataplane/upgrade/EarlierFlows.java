@@ -22,10 +22,10 @@ interface EarlierFlows {
     /** Visits the flows in all states, except for flows replicated from peers. */
     void each(Consumer<EarlierFlow> consumer);
 
-    /** Whether the pre-upgrade maps still hold this flow as established. Returns true if that is unknown. */
+    /** Whether this flow is still established in the pre-upgrade maps. Also true if the maps cannot tell. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
-    /** Chooses the reader for the version that created these maps, which is recognised by the maps' names. */
+    /** Returns a flow reader for these maps. The maps' names show which Weir version's format they have. */
     static EarlierFlows in(MapSets.Opened source) {
         return source.maps().containsKey(MapShape.FLOWS) ? RecordedFlows.in(source) : new PairedFlows(source.maps());
     }

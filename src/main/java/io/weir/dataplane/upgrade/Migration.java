@@ -27,17 +27,18 @@ import java.util.function.Predicate;
  * directly. It sends commands to the new BPF programs, which insert and count the flows.
  *
  * <p>A first pass copies everything. Then the new programs replace the old ones (the "switch"). A second pass copies
- * the flows that were established in between. It selects them by age, so that it does not revive flows that have ended.
- * Flow expiry is paused on the new maps throughout, but may continue on old maps of another version. Until the switch,
- * packets update the old maps, so a busy flow may lose its last second of updates. An idle flow is copied exactly.
+ * the flows that were established during the first pass. It picks them by creation time, so that older flows that have
+ * ended are not revived. Flows do not expire in the new maps during the copy, but may expire in old maps of another
+ * version. Until the switch, packets update only the old maps, so the copy of a busy flow may miss its last second of
+ * updates. An idle flow is copied exactly.
  */
 final class Migration {
 
     /**
-     * The maps that are not copied entry by entry. The new programs insert the flows, with their counters and source
-     * ports. The kernel or this process refills caches and scratch maps. Rate limits restart with full token buckets.
-     * Per-reason packet counters are dropped, because versions may number the reasons differently. Peers resend their
-     * replicated flows.
+     * The maps that an upgrade does not copy entry by entry. Flows, with their counters and source ports, are inserted
+     * by the new BPF programs instead. Caches and scratch maps are refilled by the kernel or by this process. Rate
+     * limits restart with full token buckets. Packet counts by reason code are dropped, because the codes may differ
+     * between versions. Replicated flows are resent by the peers.
      */
     private static final Set<String> NOT_COPIED = Set.of(
             MapShape.FLOWS,
@@ -128,7 +129,7 @@ final class Migration {
         return from.info().id() == to.info().id();
     }
 
-    /** Returns the number of flows in a set of maps, or 0 if the maps come from a version that keeps no such count. */
+    /** Returns the number of flows in these BPF maps, or 0 if the Weir version that made them did not count flows. */
     static long flows(MapSets.Opened source) {
         Optional<BpfMap> state = Optional.ofNullable(source.maps().get(MapShape.EXPIRY));
         return state.flatMap(map -> (source.isOwnAbi() ? NodeAbi.Expiry.LAYOUT : EarlierTypes.value(map))
@@ -137,7 +138,7 @@ final class Migration {
                 .orElse(0L);
     }
 
-    /** Copies all maps except for flows and counters. No program may be using the new maps yet. */
+    /** Copies all maps except for flows and counters. Call this before any BPF program starts to use the new maps. */
     void copyMaps() {
         hasCopiedMaps = true;
         copies.forEach((name, copy) -> lost += COUNTS.contains(name) ? 0 : copy.copyAll());
@@ -148,7 +149,7 @@ final class Migration {
         adopt(flow -> !isForgotten(flow));
     }
 
-    /** Copies the counters. No program may be using the new maps yet. */
+    /** Copies the counters to the new maps. Call this before any BPF program starts to use the new maps. */
     void copyCounts() {
         copies.forEach((name, copy) -> {
             if (COUNTS.contains(name)) {
@@ -199,7 +200,7 @@ final class Migration {
         batch.run();
     }
 
-    /** Returns a running clock in jiffies. A single timestamp would go stale, as copying the flows takes seconds. */
+    /** Returns a clock that counts jiffies. Copying the flows takes seconds, so one timestamp would not be enough. */
     private LongSupplier clock() {
         long began = commands.now();
         long read = System.nanoTime();
@@ -208,9 +209,9 @@ final class Migration {
     }
 
     /**
-     * Closes the copied flows whose originals have since expired in the old maps. Call this after {@link #complete} has
-     * run for all migrations. Does nothing if the new table already had flows before the copy, because those flows
-     * could be mistaken for copies.
+     * Closes each copied flow whose original has since expired in the old maps. First run {@link #complete} for all
+     * migrations. Does nothing if the new flow table was already in use before the copy, because its own flows have no
+     * originals and would be closed by mistake.
      *
      * @param earlier one migration per old set of maps; an interrupted upgrade leaves flows in several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies

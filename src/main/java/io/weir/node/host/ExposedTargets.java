@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Finds targets that clients can reach directly, on every port, because Weir enables IP forwarding. If it is unknown
- * whether the firewall blocks such traffic, the warning has a caveat or is omitted.
+ * Warns about targets that clients can reach directly, on any port, because Weir enables IP forwarding. A firewall may
+ * block that traffic. If its effect is unknown, the warning gets a caveat or is omitted.
  *
  * @param passes whether the firewall lets a packet through
  * @param caveat the text that precedes the warning if the firewall's effect is uncertain
@@ -47,7 +47,7 @@ public record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Pr
                 .orElseGet(() -> withoutNft(interfaces));
     }
 
-    /** The fallback if nft is unavailable: netlink still reports each chain's policy and whether it has rules. */
+    /** The fallback if nft is unavailable. Asks netlink for each firewall chain's policy and whether it has rules. */
     private static ExposedTargets withoutNft(Predicate<String> interfaces) {
         try {
             List<NetfilterChains.Chain> chains = NetfilterChains.ofForwardedPackets();
@@ -87,7 +87,7 @@ public record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Pr
         return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(from, List.copyOf(exposed)));
     }
 
-    /** Whether IP forwarding exposes the target. False for a target on the clients' link, or without a route. */
+    /** Whether clients on the interface {@code from} can reach the target directly through IP forwarding. */
     private boolean isExposed(String from, Endpoint target, Map<Endpoint, String> paths) {
         String to = paths.get(target);
         return to != null

@@ -27,8 +27,8 @@ public final class ReadyFile implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * How often to check whether the first sync with the peers has ended; no event signals that. The interval is short
-     * because this host cannot take a VIP until a check finds the sync complete.
+     * How often to poll for the end of the first sync with the peers, since no event signals it. The interval is short
+     * because this host cannot take over a VIP until a poll has seen the sync complete.
      */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
 
@@ -69,9 +69,10 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a stale ready file if no data path is attached. For example, the Debian package starts a node without
-     * proxies, which writes "ready" without syncing with any peer. Call this before attaching the data path. Otherwise
-     * {@code weir-ready} would see the new BPF links and the stale file, and report readiness too early.
+     * Removes a leftover ready file if no data path is attached. Call this before attaching, or the script
+     * {@code weir-ready} would see the new BPF links with the old "ready", and report readiness too early. Such a file
+     * is left, for example, by the node that the Debian package starts: it has no proxies, so it is ready without a
+     * sync.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {
@@ -79,7 +80,7 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    /** Sleeps, then updates the file. If that fails, the file is unchanged, and repeated failures are not logged. */
+    /** Sleeps, then updates the ready file. An error leaves the file unchanged. Repeated errors are logged once. */
     private void sleepAndUpdate() throws InterruptedException {
         Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
         try {

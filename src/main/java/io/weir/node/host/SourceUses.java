@@ -30,7 +30,6 @@ public final class SourceUses {
 
     private SourceUses() {}
 
-    /** Returns the source addresses of all proxies of a running node. */
     public static List<SourceUse> of(Snapshot snapshot) {
         List<ProxyStatus> translating = snapshot.proxies().stream()
                 .filter(status -> status.proxy().translatesSource())
@@ -53,8 +52,8 @@ public final class SourceUses {
     }
 
     /**
-     * Returns the source addresses of one proxy. A target on this host sees the clients' own addresses, so it is
-     * omitted unless its connections are translated between IPv4 and IPv6.
+     * Returns the source addresses that one proxy's targets see. Targets on this host are skipped, because they see the
+     * clients' own addresses, except when a connection is translated between IPv4 and IPv6.
      */
     static List<SourceUse> of(
             Proxy proxy,
@@ -78,7 +77,7 @@ public final class SourceUses {
                 .toList();
     }
 
-    /** Returns the address families whose targets also get the clients of the other family. */
+    /** Returns the families of the targets that receive translated traffic: IPv4 from IPv6 clients, or the reverse. */
     static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
         List<IpAddress> vips = proxy.listen().addresses();
         return Stream.of(Family.values())
@@ -91,8 +90,8 @@ public final class SourceUses {
     }
 
     /**
-     * @param getsOwnFamily whether clients of the target's family need a source address
-     * @param isCrossed whether the target gets clients of the other family
+     * @param getsOwnFamily whether source NAT applies to clients that have the same address family as the target
+     * @param isCrossed whether the target also serves clients of the other address family (IPv4 or IPv6)
      */
     private static Stream<SourceUse> seenBy(
             Endpoint target,
@@ -115,12 +114,13 @@ public final class SourceUses {
                 .findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // If the listener has no address, any local address can be the VIP, so report both VIP and host address.
+        // A listener without an address accepts any local address as its VIP. The target may then see either the VIP or
+        // this host's address as the source, so report both.
         Stream<SourceUse> ofOwnFamily =
                 proxy.listen().address().isEmpty() && route.get().network().isPresent()
                         ? Stream.of(asVip, asHost)
                         : Stream.of(vip.isPresent() ? asVip : asHost);
-        // For clients of the other family, the data path considers only the first VIP of the target's family.
+        // If IPv4 is translated to IPv6 or back, only the first VIP in the target's family can be the source.
         boolean isFirstVip = proxy.listen().addresses().stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

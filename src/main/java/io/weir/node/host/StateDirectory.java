@@ -10,8 +10,8 @@ public final class StateDirectory {
     private StateDirectory() {}
 
     /**
-     * Returns the path of a state file. Nodes on one host have different BPF pin paths. The file name gets a hash of a
-     * non-default pin path as a suffix, so that these nodes do not share files.
+     * Returns the path of a state file. Several nodes can run on one host, each with its own BPF pin path. To keep
+     * their files apart, a hash of the pin path is appended to the file name, unless the pin path is the default.
      */
     public static Path file(String name, Path pinPath) {
         Path directory = Optional.ofNullable(System.getenv("STATE_DIRECTORY"))

@@ -26,7 +26,7 @@ public final class SystemdNotifier implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** If the status is unchanged, a watchdog message is sent only once in this many polls. */
+    /** While the status is unchanged, this many polling intervals pass between two watchdog messages. */
     private static final int WATCHDOG_INTERVALS = 10;
 
     private final Consumer<String> blockingSender;
@@ -56,7 +56,6 @@ public final class SystemdNotifier implements AutoCloseable {
         this.thread = Thread.ofVirtual().name("weir-service").start(() -> Interrupts.await(this::run));
     }
 
-    /** Returns a notifier if the service manager has set {@code NOTIFY_SOCKET}. */
     public static Optional<SystemdNotifier> ofThisProcess(Supplier<String> status, BooleanSupplier isResponsive) {
         return Optional.ofNullable(System.getenv("NOTIFY_SOCKET"))
                 .map(path -> new SystemdNotifier(

@@ -69,8 +69,8 @@ final class RevisionRunner implements Runner {
     }
 
     /**
-     * Saves the running revision and its unresolved host names to disk, for the node's next start. Allow and deny lists
-     * that are in use but not embedded in the revision's text are saved separately.
+     * Saves the running configuration revision and its unresolved host names to disk, for the node's next start. Also
+     * saves, separately, any allow and deny lists that the revision uses but does not contain.
      */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
@@ -138,7 +138,7 @@ final class RevisionRunner implements Runner {
         try {
             Desired before = present();
             Desired desired = read(revision, before.settings());
-            // Skip DNS for a rollback, which must work while DNS is down. The engine has the last known addresses.
+            // A rollback must work while DNS is down, so check it against the last known addresses, without lookups.
             Optional<String> refusal = files.history().isRollback(revision.header())
                     ? TrialPlan.shortage(engine.trialWithoutDns(desired))
                     : unresolved.apply(newHosts(before, desired)).stream()

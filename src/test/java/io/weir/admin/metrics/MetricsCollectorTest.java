@@ -63,7 +63,7 @@ class MetricsCollectorTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_registry_has_the_same_samples_types_and_help_as_the_text_page(Format format) throws IOException {
+    void a_prometheus_registry_exports_the_same_metrics_as_the_metrics_page(Format format) throws IOException {
         registry.register(metrics.collector());
         StringWriter written = new StringWriter();
         TextFormat.writeFormat(format.contentType(), written, registry.metricFamilySamples());
@@ -78,7 +78,7 @@ class MetricsCollectorTest {
     }
 
     @Test
-    void a_scrape_by_name_finds_a_metric_that_had_no_samples_when_the_collector_was_registered() {
+    void a_metric_that_appears_after_the_collector_was_registered_can_be_scraped_by_name() {
         cluster = Cluster.NONE.status();
         registry.register(metrics.collector());
         assertThat(Collections.list(registry.metricFamilySamples()))

@@ -102,7 +102,7 @@ class MetricsTest {
     }
 
     @Test
-    void every_metric_has_its_name_its_type_and_its_labels() {
+    void every_metric_has_the_expected_name_type_and_labels() {
         counted.failures.add(DENIED);
         Exposition text = read();
         assertThat(text.types())
@@ -224,7 +224,7 @@ class MetricsTest {
     }
 
     @Test
-    void the_traffic_of_a_shared_target_is_reported_by_proxy() {
+    void the_traffic_of_a_target_that_two_proxies_share_is_reported_separately_for_each_proxy() {
         assertThat(traffic("lb_backend_packets_total", "web", "forward")).isEqualTo(6);
         assertThat(traffic("lb_backend_packets_total", "guarded", "reverse")).isEqualTo(2);
         assertThat(traffic("lb_backend_bytes_total", "web", "reverse")).isEqualTo(300);
@@ -282,7 +282,7 @@ class MetricsTest {
     }
 
     @Test
-    void check_durations_are_counted_in_the_matching_bucket() {
+    void health_check_durations_are_counted_in_the_matching_histogram_bucket() {
         String name = "lb_health_check_latency_seconds";
         assertHistogram(
                 name, new String[] {"proxy_name", "web", "target_id", "10.0.0.1:8080"}, "0.005", "0.01", 20.007);
@@ -301,7 +301,10 @@ class MetricsTest {
                 2.003);
     }
 
-    /** Asserts a histogram of two values: one between the given bounds, and one above all bounds. */
+    /**
+     * Asserts that a histogram has two samples: one in the range ({@code above}, {@code atMost}], and one that falls
+     * only into the +Inf bucket.
+     */
     private void assertHistogram(String name, String[] labels, String above, String atMost, double sum) {
         Exposition text = read();
         Map.of(above, 0, atMost, 1, "+Inf", 2)
@@ -357,7 +360,7 @@ class MetricsTest {
     }
 
     @Test
-    void the_open_metrics_page_ends_with_eof() {
+    void the_metrics_page_in_OpenMetrics_format_ends_with_an_EOF_line() {
         String text = metrics.text(Format.OPEN_METRICS);
         assertThat(text).endsWith("# EOF\n");
         Exposition read = Exposition.parse(text);
@@ -366,7 +369,7 @@ class MetricsTest {
     }
 
     @Test
-    void the_cluster_up_metric_is_zero_without_a_cluster() {
+    void lb_cluster_up_is_zero_if_no_cluster_is_configured() {
         assertThat(read().value("lb_cluster_up")).isZero();
     }
 

@@ -136,7 +136,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void a_sync_reports_the_peers_that_are_not_yet_synchronized() {
+    void a_cluster_sync_request_reports_which_peers_are_still_out_of_sync() {
         rig.cluster.join();
         JsonNode done = Rig.json(rig.post("/api/v1/cluster/sync", ""));
         assertThat(done.path("success").asBoolean()).isTrue();
@@ -150,7 +150,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void a_sync_fails_if_a_peer_dies_during_it() {
+    void a_cluster_sync_request_fails_if_a_peer_dies_during_the_sync() {
         rig.cluster.join();
         rig.cluster.lose(CannedCluster.THIRD);
         JsonNode done = Rig.json(rig.post("/api/v1/cluster/sync", ""));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class OutageApiTest {
 
     @Test
-    void a_dead_peer_leaves_the_node_ready_but_disabled_ip_forwarding_does_not() {
+    void a_node_is_ready_if_a_peer_is_dead_but_not_if_ip_forwarding_is_disabled() {
         try (Rig rig = new Rig()) {
             rig.outages =
                     List.of(new Ongoing(new Outage(Kind.PEER_DEAD, "lb-2", "lb-2 is dead"), Duration.ofSeconds(4)));

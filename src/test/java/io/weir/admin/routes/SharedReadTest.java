@@ -37,7 +37,7 @@ class SharedReadTest {
     }
 
     @Test
-    void a_concurrent_caller_waits_for_the_running_read() throws Exception {
+    void a_second_caller_waits_for_a_read_that_is_already_in_progress() throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch allowed = new CountDownLatch(1);
         SharedRead<Integer> slow = new SharedRead<>(

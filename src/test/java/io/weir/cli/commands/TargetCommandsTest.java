@@ -86,7 +86,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_waiting_drain_command_exits_with_1_after_a_timeout_or_an_undrain() throws Exception {
+    void drain_with_the_wait_option_exits_with_1_if_the_drain_times_out_or_is_cancelled() throws Exception {
         rig.active.set(3);
         assertThat(run("drain", FIRST.toString(), "--wait", "--timeout", "1", "--proxy", "web"))
                 .isEqualTo(ExitCode.FAILED);

@@ -18,12 +18,12 @@ class DemoTrafficTest {
     private static final int CHUNKS = 4;
 
     @Test
-    void an_intact_download_is_accepted() throws Exception {
+    void the_demo_client_accepts_an_intact_download() throws Exception {
         assertThat(download(chunk -> chunk)).isEmpty();
     }
 
     @Test
-    void a_download_with_one_wrong_byte_is_refused() throws Exception {
+    void the_demo_client_reports_a_download_with_one_wrong_byte_as_damaged() throws Exception {
         assertThat(download(chunk -> {
                     byte[] changed = chunk.clone();
                     changed[17]++;
@@ -33,7 +33,7 @@ class DemoTrafficTest {
     }
 
     @Test
-    void a_download_that_ends_early_is_refused() throws Exception {
+    void the_demo_client_reports_a_truncated_download_as_damaged() throws Exception {
         assertThat(download(chunk -> new byte[0])).contains("damaged: 0 of");
     }
 
@@ -87,7 +87,7 @@ class DemoTrafficTest {
                 BufferedReader request = new BufferedReader(
                         new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
                 while (!request.readLine().isEmpty()) {
-                    continue; // closing with unread bytes would reset the connection
+                    continue; // read the whole request, because closing with unread bytes sends an RST
                 }
                 answer.to(connection.getOutputStream());
             } catch (IOException e) {

@@ -59,7 +59,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void an_operators_unhealthy_report_overrides_local_checks_until_a_newer_report_arrives() {
+    void a_target_that_an_operator_reports_as_unhealthy_stays_down_until_a_newer_report_arrives() {
         rig.tell(update(
                 Map.of(TARGET, new SharedFact.Health(false, "its disk", at(1, PEER)).saidByHand()),
                 Map.of(),
@@ -101,7 +101,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_repeated_update_changes_nothing() {
+    void a_drain_or_circuit_breaker_update_that_a_peer_repeats_is_not_applied_again() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.pass(31_000);
         rig.tell(drain(at(1, PEER), Optional.empty()));
@@ -142,7 +142,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_state_sharing_discards_only_the_target_state_received_from_peers() {
+    void disabling_state_sharing_discards_target_state_from_peers_but_keeps_local_state() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.tell(new ClusterUpdate(
                 SELF,

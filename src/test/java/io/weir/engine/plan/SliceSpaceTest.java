@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void a_released_gap_is_found_even_if_an_earlier_search_ended_beyond_it() {
+    void released_space_is_reused_even_if_the_previous_search_had_already_passed_it() {
         space.take(new Slice(0, 20));
         assertThat(space.find(5)).hasValue(20);
 
@@ -52,7 +52,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void no_table_can_be_allocated_in_a_full_array() {
+    void a_nearly_full_slot_array_has_room_only_for_a_single_slot_lookup_table() {
         space.take(new Slice(0, SliceSpace.CAPACITY - 1));
 
         assertThat(space.allows(251)).isFalse();
