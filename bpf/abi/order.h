@@ -46,7 +46,7 @@ enum order_work {
 enum order_result {
 	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* this node keeps the flow that it already has; ORDER_CLAIM then removes the peer's replica */
+	ORDER_KEPT = 2,    /* this node keeps its existing flow; ORDER_CLAIM then removes the peer's replica */
 	ORDER_REFUSED = 3, /* the table has no space for the flow; ORDER_CLAIM then leaves the replica in place */
 	ORDER_UNKNOWN = 4, /* this node does not have the flow's target, so the replica is stored but cannot be taken over */
 	ORDER_OUTDATED = 5, /* the flow was not stored, because another peer owns a newer connection from the same client port */
