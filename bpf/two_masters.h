@@ -23,7 +23,7 @@
 #define NEIGHBOUR_SOLICITATION 135
 #define NEIGHBOUR_ADVERTISEMENT 136
 #define NEIGHBOUR_HOP_LIMIT 255 /* proves that the message comes from this link (RFC 4861 section 7.1) */
-#define NEIGHBOUR_OVERRIDE bpf_htonl(1 << 29) /* without this flag, neighbours keep the MAC that they know */
+#define NEIGHBOUR_OVERRIDE bpf_htonl(1 << 29) /* without this flag, neighbours keep their cached MAC */
 
 /* An ARP message for IPv4 on Ethernet (RFC 826). */
 struct arp_message {
@@ -98,15 +98,18 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Ignore this host's own announcements, which arrive on its other interfaces in the same network. This also
-	 * ignores another master that shares a virtual MAC with this host. That is harmless, because both masters then
-	 * answer with the same MAC.
+	 * Ignore an announcement from one of this host's MACs. If this host has two interfaces in one network, it
+	 * receives its own announcements. The test also ignores another master that uses the same virtual MAC, which is
+	 * harmless, because both masters then give the same answer.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 }
 
-/* Whether another host has announced the key's address, and this is the neighbour's first request since then. */
+/*
+ * Whether this is the sender's first ARP or neighbour discovery request for key->address since another host announced
+ * that address. False if there is no recent announcement.
+ */
 static __always_inline bool is_first_request(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)
 {
@@ -129,8 +132,9 @@ static __always_inline bool is_first_request(const struct packet *packet, const 
 }
 
 /*
- * Whether a frame asks for an address of this host that another host has announced more recently. Also records the
- * announcements of both hosts, so it must see this host's own frames at egress too.
+ * Whether this host must ignore an ARP or neighbour discovery request for one of its addresses, because another host
+ * has announced that address more recently. This function also tracks which host announced the address last, so it must
+ * be called for outgoing frames too.
  *
  * Only broadcasts and multicasts count. A unicast request comes from a neighbour that already uses this host. A probe
  * for a duplicate address, which has no source address, is always answered.
@@ -148,7 +152,10 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	resolution = ethernet->h_proto == bpf_htons(ETH_P_ARP) ?
 			     read_arp(context, &key.address) :
 			     read_neighbour_discovery(context, packet, &key.address);
-	/* Skip the lookup at egress, because this host may announce a VIP before the VIP is in own_addresses. */
+	/*
+	 * Only incoming frames must concern an address in own_addresses. An outgoing frame is not checked, because this
+	 * host may announce a new VIP before user space has added the VIP to that map.
+	 */
 	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;
 	if (resolution == RESOLUTION_REQUEST)

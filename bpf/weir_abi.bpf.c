@@ -8,8 +8,8 @@
 #include "abi/hello_maps.h"
 
 /*
- * This struct has one member for every struct and enum of abi/abi.h, named after its type. The order of the members
- * matters, because it affects the ABI hash, which is part of the name of the directory for pinned maps.
+ * This struct has one member for every struct and enum of abi/abi.h. Each member is named after its type. Reordering
+ * the members changes the ABI hash, and therefore the name of the directory in which the maps are pinned.
  */
 struct abi {
 	struct flow_key flow_key;

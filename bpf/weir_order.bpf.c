@@ -73,8 +73,8 @@ __noinline bool order_run(__u32 index)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
 	/*
-	 * ORDER_PUT stores a peer's flow, which usually has no record here yet. One scan of the short hashes (tags) in
-	 * the flow's bucket can prove that, which lets two later lookups skip their search.
+	 * ORDER_PUT stores a peer's flow, which is usually not in the table yet. Scan the tags (short hashes) of the
+	 * flow's bucket once. If no tag matches, the two lookups that follow can skip their search.
 	 */
 	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);

@@ -66,8 +66,8 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Tail-calls the SYN proxy, weir_hello. On arm64, a program with subprograms can make tail calls only since Linux 6.0.
- * To detect that version, the code tests for a BPF helper that was added in 6.0.
+ * Tail-calls weir_hello, the SYN proxy that reads the TLS ClientHello. On arm64, kernels before 6.0 do not allow tail
+ * calls in a program that has subprograms. The code detects 6.0 by testing for a BPF helper that was added in 6.0.
  */
 static __always_inline int hand_over(hook_context *context)
 {
@@ -77,9 +77,10 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether a peer has already translated this reply. That happens if the target runs on the peer's own host (see
- * endpoint.h). The reply's source is then a VIP that this host also has. The kernel would drop a packet with a local
- * source address as a martian. So this function sets up scratch->rewrite to forward the reply to the client unchanged.
+ * Whether this packet is a target's reply that a peer has already translated. That happens if the target runs on the
+ * peer's host (see endpoint.h). The reply's source is then a VIP. This host has the same VIP, so the kernel would drop
+ * the reply as a martian. If the result is true, scratch->rewrite is set up to forward the reply to the client
+ * unchanged.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -109,9 +110,9 @@ __noinline bool find_translated_reply(hook_context *context, struct scratch *scr
 }
 
 /*
- * Whether this client packet for a server on this host was already translated by a peer, and now has one of this host's
- * addresses as its source. That happens if the flow began here and its client's packets now reach the peer. The kernel
- * accepts an IPv4 packet with a local source address only on the loopback interface.
+ * Whether a peer has applied full NAT to this client packet, using one of this host's addresses as the source, and the
+ * target is on this host. That happens if the flow began on this node, but the client's packets now go to the peer.
+ * Such an IPv4 packet needs special handling: the kernel accepts a local source address only on the loopback interface.
  */
 __noinline bool is_translated_request(struct scratch *scratch)
 {
@@ -167,9 +168,9 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	    is_left_to_other_master(context, &scratch->packet))
 		return drop(REASON_OTHER_MASTER);
 	/*
-	 * Do not report a very small MTU to a full-NAT target. All clients reach the target from this host's source
-	 * addresses, so the target would apply that MTU to all of them. A client could abuse this: it can lower the MTU
-	 * on this host by forging an ICMP error.
+	 * Do not report a very small MTU to a full-NAT target. The target sees all clients under this host's few source
+	 * addresses, so it would apply one client's MTU to all clients. An attacker could cause that on purpose, by
+	 * sending this host a forged ICMP error with a small MTU.
 	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,

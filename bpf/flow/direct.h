@@ -53,7 +53,7 @@ static __always_inline void end_closed_flow(struct flow_entry *entry, const stru
 		flow_change(id, flow_word(&entry->flow), ON_END, 0);
 }
 
-/* If this untranslated TCP packet is addressed straight to a target, records its connection as bypassing the VIP. */
+/* Records a TCP connection that bypasses the VIP, if this packet is addressed to a target's own address. */
 __noinline int direct_note(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -86,12 +86,12 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Whether a target's packet is for a socket of this host. The socket must be looked up because this host's own
- * connections are missing from the map "direct_connections": their outgoing packets pass no ingress hook.
+ * Whether a target's packet is addressed to a socket on this host. This needs a socket lookup. The map
+ * "direct_connections" is filled at ingress, so it lacks the connections that this host opens itself.
  */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
 {
-	struct bpf_sock_tuple *tuple = (void *)copy; /* an IPv6 tuple has the same layout as the key */
+	struct bpf_sock_tuple *tuple = (void *)copy; /* the IPv6 part of bpf_sock_tuple matches struct flow_key */
 	__u32 size = sizeof(tuple->ipv6), state;
 	struct bpf_sock *socket;
 
@@ -136,8 +136,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 	if (!tcp)
 		return false;
 	/*
-	 * The flow expects an answer to its SYN, and such an answer carries no data. So assume that a non-SYN packet
-	 * with data belongs to another connection.
+	 * The matching flow is waiting for the answer to its SYN, and that answer carries no data. So a non-SYN packet
+	 * with data is assumed to belong to a connection that bypasses the VIP.
 	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
@@ -145,8 +145,9 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Like is_direct_reply(), but for a flow that an operator has deleted. The target may still be sending data on the
- * deleted flow, so a packet with data does not indicate a direct connection.
+ * Like is_direct_reply(), but for a packet that matches a flow that an operator has deleted. is_direct_reply() assumes
+ * that a packet with data bypasses the VIP. That is wrong here, because the target may still be sending data on the
+ * deleted flow.
  */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {

@@ -30,10 +30,9 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns a pointer to the field that records when this client address last answered a SYN challenge. Time is divided
- * into periods of PROOF_SECONDS. Sets *present to hash(address) + the current period's number. When a client answers
- * correctly, that value is stored in the field. So the field equals *present if the client answered in the current
- * period.
+ * Returns a pointer to the stamp that records when this client address last answered a SYN challenge. A stamp is
+ * hash(address) + the number of a time period, where each period lasts PROOF_SECONDS. Also sets *present to the stamp
+ * for the current period, which the caller stores if the client has answered correctly.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

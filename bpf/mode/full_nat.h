@@ -34,8 +34,9 @@ static __always_inline bool is_in_network_of(const struct target *target, const 
 }
 
 /*
- * Whether a target is on this host. A local target normally gets no full NAT, because its replies pass through the data
- * path anyway. Full NAT would also give incoming packets a local source address, and the kernel drops such packets.
+ * Whether a target is on this host. A local target normally gets no full NAT, for two reasons. Its replies reach the
+ * data path even without source NAT. And source NAT would give its incoming packets one of this host's addresses as
+ * their source, so the kernel would drop them as martians.
  */
 __noinline bool is_on_this_host(struct target *target)
 {
@@ -50,11 +51,11 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * The client and the target may both be on this host, as when a Kubernetes node calls its own API server. Such
-	 * a flow needs a translated source in order to survive a failover. Once a peer has the VIP, the client's
-	 * packets go to that peer, which forwards them back here. Without translation, the packets would arrive with
-	 * this host's address as their source, and the kernel would drop them. Loopback clients are exempt, because
-	 * their packets never leave this host.
+	 * Translate the source if the client and the target are both on this host, as when a Kubernetes node calls its
+	 * own API server. Otherwise the connection would break at a failover. The client's packets would go to the peer
+	 * that now has the VIP, and the peer would forward them back here. They would arrive with this host's own
+	 * address as their source, so the kernel would drop them. A loopback client needs no translation, because its
+	 * packets never leave this host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -74,10 +75,11 @@ static __always_inline __u8 vip_for_other_family(const struct service *service, 
 }
 
 /*
- * Sets up a new flow for full NAT and chooses its source address. The address that the client connected to can serve as
- * the translated source, but only if it belongs to this host. That must be checked for a listener without a VIP, which
- * also accepts packets that are addressed to other hosts. may_be_local is false if the target is known to be on another
- * host.
+ * Sets up a new flow for full NAT and chooses its NAT source address. may_be_local is false if the target is known to
+ * be on another host.
+ *
+ * The address that the client connected to can serve as the source, but only if this host owns that address. A listener
+ * without a VIP also accepts packets for other hosts, so for such a listener the ownership is checked.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
 						  const struct target *target, bool may_be_local)
@@ -92,10 +94,10 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the source in two cases:
+	 * Use the VIP as the NAT source address in two cases:
 	 * - The VIP is in the target's subnet.
-	 * - The target is on this host, so no route supplies a source address. A local target gets full NAT only if it
-	 *   is its own client (see translates_source()). It has connected to the VIP, so it can reach the VIP.
+	 * - The target is on this host, so there is no route whose source address could be used. The client is then on
+	 *   this host too (see translates_source()), which proves that the VIP is reachable from the target.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
@@ -140,8 +142,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * A flow with SOURCE_VIP uses its VIP as the NAT source, so its replies are addressed to the VIP. For other
-	 * flows, the lookup ignores the key's VIP.
+	 * Set the key's VIP to the reply's destination. That is correct for a flow that uses its VIP as the NAT source
+	 * address (SOURCE_VIP). For other flows, the lookup ignores the key's VIP.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -184,7 +186,7 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 }
 
 /*
- * Keeps a half-open flow alive when its client sends the first RST. Returns whether the flow was kept.
+ * Lets a half-open flow survive the first RST from its client. Returns whether the flow was kept.
  *
  * The target may still have an old connection on the flow's NAT source port, for example after a SYN flood. The target
  * then answers the SYN with a plain ACK. The client replies with an RST, which ends the old connection at the target.
@@ -212,8 +214,9 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * If this FIN shows that the target closes first, records that the target will hold the NAT source port in TIME-WAIT.
- * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
+ * Handles a FIN in a full NAT flow. If the target is the side that closes first, its socket will enter TIME-WAIT and
+ * block the flow's NAT source port, so this function marks the port accordingly. acknowledges_fin is true if the packet
+ * comes from the target and acknowledges the client's FIN.
  */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					      enum direction direction, bool acknowledges_fin)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The commands that store, remove, reassign and take over shadows, which are the replicas of peers' flows. These
- * commands decide whether this node or a peer owns a flow.
+ * Implements the commands from user space that manage shadows. A shadow is the local replica of a peer's flow. The
+ * commands store or remove a shadow, change its owner, or turn it into a local flow. If this node and a peer both have
+ * a flow, this code decides which of them owns it.
  */
 #ifndef WEIR_ORDER_OWNERSHIP_H
 #define WEIR_ORDER_OWNERSHIP_H
@@ -31,9 +32,11 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 
 /*
  * Whether a peer reports a DSR connection as open although this node has seen the client close it. This happens if the
- * peer took over the connection before the report of the FIN arrived. The local flow is then the only record of the
- * close, so the flow must be kept until the peer has learned of the close. Other modes detect the close by probing the
- * target. In full NAT the probes can miss the close; see is_peer_current() and is_closing_here().
+ * peer took over the connection before this node could replicate the FIN. Only the local flow then records the close,
+ * so the local flow must be kept until the peer has been told.
+ *
+ * In other modes, a node finds out about a missed close by sending a keepalive probe to the target. That can fail in
+ * full NAT; see is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -44,8 +47,8 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 
 /*
  * Whether a peer reports a full NAT connection as open although it is closing on this node. The peer's flow must then
- * not be stored as a replica. The replica would need the same source port, and so would evict the local flow before the
- * peer has learned of the close.
+ * not be stored as a replica. The replica would need the same NAT source port as the local flow, and would evict it.
+ * But the local flow must stay until the peer has learned of the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -120,7 +123,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	known = &scratch->shadow;
 	if (record_peek(known, DIRECTION_FORWARD, SHADOWED)) {
 		entry->id = known->id;
-		/* Update the existing replica. This fails if a packet has just made this node take the flow over. */
+		/* Update the existing replica. The write fails if a packet has just turned it into a local flow. */
 		if (is_same_connection(known->id, entry)) {
 			entry->flow.flags |= known->flow.flags & FLOW_REOPENING;
 			if (record_write(entry, SHADOWED))
@@ -140,7 +143,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	count_shadow(order->owner, 1);
-	/* End the local flow only after the replica has been inserted, so that a packet always finds a record. */
+	/* End the local flow only now that the peer's replica is inserted, so that packets always find one of them. */
 	result = resolve_ownership(order, entry, true);
 	if (result == ORDER_DONE && !port_adopt(entry, settings))
 		result = ORDER_REFUSED;
@@ -150,8 +153,8 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 }
 
 /*
- * Copies the replicated flow that the command names to scratch->shadow. Returns false if the peer in the command does
- * not own that flow.
+ * Looks up the replica of a peer's flow, and copies it to scratch->shadow. Returns false if there is no replica, or if
+ * its owner is not order->owner.
  */
 static __always_inline bool read_owned_shadow(const struct flow_order *order, struct scratch *scratch)
 {
@@ -175,7 +178,10 @@ __noinline enum order_result order_change_owner(struct flow_order *order, struct
 	return record_write(&scratch->shadow, SHADOWED) ? ORDER_DONE : ORDER_ABSENT;
 }
 
-/* Takes over a dead peer's flow. If this node already has a conflicting flow, the peer's replica is removed instead. */
+/*
+ * Takes over a dead peer's flow by turning its replica into a local flow. If a conflicting local flow exists, the
+ * replica is removed instead.
+ */
 __noinline enum order_result order_claim(struct flow_order *order, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -200,10 +206,10 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 
 /*
  * Takes over a peer's flow as soon as its replica arrives, if this node already forwards that connection. This happens
- * when the connection's packets arrive before the replica, and this node picks the connection up mid-stream.
+ * if the connection's packets arrived before the replica, so that this node adopted the connection mid-stream.
  *
- * Normally the next packet triggers the takeover. Here no further packet may come, because the FINs may have passed
- * already. The peer would then count the connection as open until it times out.
+ * Normally a node takes over a replica when the next packet arrives. But this connection may have closed already, so
+ * there may be no next packet. Without a takeover, the peer would count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

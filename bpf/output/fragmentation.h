@@ -18,11 +18,11 @@
 #define ADJUST_ROOM_MAX 0xfff /* the most bytes that bpf_skb_adjust_room() adds in one call */
 #define SPLIT_MARK 0x66726167 /* replaces SENT_MARK_0 in a packet that is being split */
 
-/* Indices in skb->cb. cb[0] and cb[1] hold SPLIT_MARK and SENT_MARK_1. */
+/* The indices in skb->cb that track a packet's fragmentation. cb[0] and cb[1] hold the marks that identify it. */
 enum splitting {
 	SPLIT_SIZE = 2, /* the payload bytes of each fragment but the last */
 	SPLIT_DONE = 3, /* the payload bytes in earlier fragments */
-	SPLIT_ORIGINAL = 4, /* the original header's field of flags and fragment offset */
+	SPLIT_ORIGINAL = 4, /* frag_off (flags and fragment offset) of the original IP header */
 };
 
 static __always_inline bool is_being_split(const hook_context *context)
@@ -59,16 +59,16 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Generic XDP sees the injected packet, but cannot read the mark in skb->cb. Set the More Fragments flag, so
-	 * that XDP passes the packet on to TC.
+	 * The re-injected packet passes generic XDP, which cannot read our mark in skb->cb. Set the More Fragments
+	 * flag, because XDP passes fragments on to TC.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
 		ip->check = checksum_apply(ip->check, IPV4_MORE_FRAGMENTS);
 	}
 	/*
-	 * If another TC program erased the mark in skb->cb, the packet would be injected again and again. Decrementing
-	 * the TTL ends such a loop.
+	 * Decrement the TTL to limit loops. If another TC program erased our mark in skb->cb, the packet would look new
+	 * each time, and would be re-injected at ingress forever.
 	 */
 	ip->ttl--;
 	ip->check = checksum_apply(ip->check, TTL_DELTA);
@@ -121,8 +121,8 @@ static __always_inline bool fragment_header_write(struct iphdr *ip, __be16 origi
 }
 
 /*
- * Replaces a packet that is being split with its next fragment, and injects a clone for the fragments after that one.
- * Returns false if the packet must be dropped.
+ * Trims a packet that is being fragmented to its next fragment. A clone is first re-injected at ingress, to produce the
+ * remaining fragments. Returns false if the packet must be dropped.
  */
 __noinline bool cut_next_fragment(hook_context *context)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. It stores
- * the ports of every datagram, even if the datagram is not load balanced. So if a fragment finds no stored ports, this
- * host has not seen the first fragment: that fragment is late, or took another path.
+ * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. It does
+ * so for every datagram, even one that is not load balanced. Missing ports therefore always mean that this host has not
+ * seen the first fragment, which is either late or has taken another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H

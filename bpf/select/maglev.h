@@ -36,7 +36,7 @@ static __always_inline __u32 flow_hash(__u32 seed, __u8 family, const struct flo
 	return (hash * 0x94d049bb133111ebULL) >> 32;
 }
 
-/* Like flow_hash(), but keyed with :hash-seed. Few hosts set that option, so this function is not inlined. */
+/* Like flow_hash(), but with the secret from the :hash-seed setting. It is not inlined, because it is rarely used. */
 __noinline int keyed_hash(struct packet *packet, bool client_only)
 {
 	const struct settings *settings = settings_find();

@@ -48,9 +48,9 @@ struct search {
 	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
-	/* The target that the Maglev table chose. It wins ties, so equally loaded targets are chosen by weight. */
+	/* The target that the Maglev hash chose. It wins a tie, so that ties are distributed by weight. */
 	__u16 preferred;
-	bool has_room; /* the best target is below its limit, even with its pending handshakes */
+	bool has_room; /* the best target's connections plus pending handshakes are below its limit */
 };
 
 /*
@@ -102,7 +102,10 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
 	return search.weight ? search.target : -1;
 }
 
-/* Returns the counter that chooses a datagram's target, or NULL if a hash chooses it; see datagram_target(). */
+/*
+ * Returns the counter that selects the target of a datagram, for datagram_target(). Returns NULL if the datagram is a
+ * fragment or the client's address selects the target.
+ */
 static __always_inline __u64 *datagram_counter(const struct packet *packet, const struct service *service,
 					       const struct choice *choice)
 {
@@ -110,14 +113,15 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 }
 
 /*
- * Returns the target of a datagram for a :per-datagram listener, or -1.
+ * Returns the target of a datagram for a :per-datagram listener, which balances each datagram separately. Returns -1 if
+ * there is no target.
  *
- * All datagrams of one client socket have the same hash, so the round robin counter selects the Maglev slot instead.
- * For round robin, the counter is used directly. For the other algorithms, it is hashed first. The fragments of one
- * datagram must reach the same target, so their slot depends on the IP identification.
+ * The flow hash cannot select the Maglev slot, because it is the same for all datagrams of a client socket. A counter
+ * (*turn) selects the slot instead. Round robin uses the counter directly, and the other algorithms hash it first.
+ * Fragments use the IP identification instead of the counter, so that all fragments of a datagram reach one target.
  *
- * A random slot would be unfair. Some targets can be reached only through the slow path or TC, where the selection runs
- * again. A second random number would usually pick another target, so those targets would lose their share.
+ * A random number would be unfair. For some targets, the packet must be passed on to the slow path or TC, which selects
+ * again. A second random number would usually pick another target, so those targets would get too little traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
@@ -133,8 +137,8 @@ static __always_inline int datagram_target(const struct packet *packet, const st
 }
 
 /*
- * Returns the index of a new flow's target, or a negated enum reason if there is none. The parameter "index" is the
- * target that persistence has chosen, or -1.
+ * Returns the index of a new flow's target. If there is no target, returns the enum reason as a negative number. The
+ * parameter "index" is the target from the client's session persistence entry, or -1 if there is no entry.
  */
 __noinline int pool_select(struct packet *packet, struct service *service, struct choice *choice, int index)
 {
@@ -176,9 +180,9 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 }
 
 /*
- * Records the choice of pool_select() after the flow has been opened. Advances the round robin counter, and counts a
- * pending handshake for the target. Also caches the target for a client that has no persistence entry yet; see
- * first_choice_of().
+ * Applies the side effects of the target that pool_select() chose, once the flow has been opened. Advances the round
+ * robin counter, and counts a pending handshake for the target. If the client has no persistence entry yet, also caches
+ * the target, so that the client's parallel connections get the same one; see first_choice_of().
  */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Runs a program on each packet that a struct plan describes. The header is restored each time, because
- * BPF_PROG_TEST_RUN does not undo the previous run's changes to the packet. The benchmark measures that overhead with
- * the program `nothing`, and subtracts it.
+ * Runs the program under test on a series of packets, which a struct plan describes. The packet's header is rewritten
+ * before each run, because BPF_PROG_TEST_RUN does not undo the previous run's changes. To measure this overhead and
+ * subtract it, the benchmark also runs an empty program, `nothing`.
  */
 #include "plan.h"
 
@@ -75,10 +75,11 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * A translation between IPv4 and IPv6 moves the start of the packet. bpf_xdp_adjust_head() moves it back. That
-	 * helper is called for every measured program, so that the baseline includes its cost too. The tail call below
-	 * does not return, so this run cannot read the translated source address and port. The next run records them,
-	 * while the buffer still holds the forwarded packet.
+	 * Undo any move of the packet's start, which an IPv4/IPv6 translation in the previous run causes. The call to
+	 * bpf_xdp_adjust_head() is unconditional, so that the baseline measurement includes its cost too.
+	 *
+	 * The tail call below does not return, so a run cannot read its own output. Instead, each run records the NAT
+	 * source address and port from the previous run's output, which is still in the buffer.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

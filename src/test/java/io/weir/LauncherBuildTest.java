@@ -99,7 +99,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void a_source_tree_inside_an_unrelated_repository_takes_its_timestamp_from_its_files(@TempDir Path directory)
+    void the_package_timestamp_comes_from_file_times_inside_an_unrelated_repository(@TempDir Path directory)
             throws Exception {
         String script = COMMIT + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT

@@ -82,7 +82,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void an_unresolved_host_name_is_accepted_only_while_it_is_optional() {
+    void a_host_name_that_does_not_resolve_is_accepted_only_if_its_target_is_optional() {
         String named = """
                 {:name "named" :listen {:interfaces ["eth0"] :port 81}
                  :default-target {:host "nowhere.example" :port 80 :optional %s}}""";

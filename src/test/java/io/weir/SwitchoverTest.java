@@ -196,7 +196,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void setup_warns_if_a_cluster_wide_configuration_uses_a_fixed_address_of_this_host() throws IOException {
+    void setup_warns_if_a_cluster_wide_configuration_uses_an_address_that_only_this_host_has() throws IOException {
         services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251", "10.0.0.251", "10.0.1.251"));
         write("haproxy/haproxy.cfg", HAPROXY + """
                 listen db
@@ -342,7 +342,7 @@ class SwitchoverTest {
         };
     }
 
-    /** Returns keepalived's warnings about its configuration, without line numbers, which setup changes. */
+    /** Returns keepalived's warnings about its file. Line numbers are removed, because the setup shifts the lines. */
     private List<String> complaints() {
         return Run.shell("keepalived --config-test -f " + keepalived + " 2>&1 || true")
                 .lines()

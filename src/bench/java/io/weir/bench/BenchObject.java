@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A loaded BPF object of the benchmarks (src/bench/bpf). */
 final class BenchObject implements AutoCloseable {
 
     private final Btf btf;

@@ -16,25 +16,29 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * {@code ./weir bench --against REVISION}: runs the benchmarks of this source tree and of another checkout in turns, and
- * prints the ratio of each figure. Each tree runs its own benchmarks, because they use the internals of their version.
+ * Implements {@code ./weir bench --against REVISION}. It benchmarks the working tree and a checkout of REVISION
+ * alternately, and prints the ratio of each result. Each tree runs its own benchmark code, because that code depends on
+ * the internals of its version.
  */
 final class Comparison {
 
-    /** One column of a row in a report. */
+    /** Identifies one measured value in a benchmark report. */
     record Figure(String part, String row, String unit, String column) {}
 
     private Comparison() {}
 
     /**
-     * Whether this source tree (A) or the other checkout (B) runs in this turn. The order is A, B, B, A and so on, so
-     * that a drift in the machine's speed favors neither.
+     * Whether this turn benchmarks the working tree (A) rather than the revision that it is compared with (B). The
+     * order is A, B, B, A and so on, so that a drift in the machine's speed favors neither.
      */
     static boolean isOwnTurn(int turn) {
         return (turn + 1) / 2 % 2 == 0;
     }
 
-    /** Prints the ratios. Returns the exit code of the first benchmark run that fails, or 0. */
+    /**
+     * Benchmarks both source trees, and prints the ratios of their results. Returns 0, or the exit code of the first
+     * benchmark run that fails.
+     */
     static int run(Path own, Path other, int rounds, List<String> arguments) throws IOException, InterruptedException {
         List<Path> trees = List.of(own, other);
         List<List<Map<Figure, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());

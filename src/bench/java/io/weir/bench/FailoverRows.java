@@ -136,7 +136,7 @@ final class FailoverRows {
         return withGoals(row, name -> Goal.atLeast(name, row.median(name), limit));
     }
 
-    /** Returns the row with a goal for each of Weir's columns. All forwarding modes get the same goal. */
+    /** Adds a performance goal to each column of the row that measures Weir, whatever its forwarding mode. */
     private static Row withGoals(Row row, Function<String, Goal> goal) {
         List<Goal> goals = row.values().keySet().stream()
                 .filter(name -> name.startsWith(WEIR))
@@ -149,7 +149,7 @@ final class FailoverRows {
         return result -> figure.applyAsDouble(result.outcome().of(group));
     }
 
-    /** The percentage of surviving connections; 100 if there were none. */
+    /** The percentage of these groups' connections that survived the failover; 100 if the groups are empty. */
     private static double share(Outcome outcome, Group... groups) {
         long total = 0;
         long survivors = 0;

@@ -18,12 +18,12 @@ final class Handshakes implements Part {
     private static final int SINGLE_FLOWS = 200;
 
     /**
-     * Multiplies the number of rounds. Many short rounds spread the machine's noise more evenly over the nodes than a
-     * few long rounds do.
+     * This benchmark runs this many times the usual number of rounds. With many short rounds, noise on the machine
+     * affects all measured configurations more equally than with a few long rounds.
      */
     private static final int ROUNDS_FACTOR = 3;
 
-    /** Measures one turn on a node, in nanoseconds per handshake. */
+    /** One measurement of a node. The result is in nanoseconds per handshake. */
     private interface Turn {
         double on(DrivenNode node, int round) throws Exception;
     }
@@ -50,7 +50,7 @@ final class Handshakes implements Part {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
             int singles = rounds * SINGLE_FLOWS;
             for (Addresses net : families) {
-                // The lower flow numbers are reserved for the handshakes that are measured one by one.
+                // Start the batches at flow number "singles". The lower numbers are for handshakes timed one by one.
                 driver.goOnFrom(singles);
                 Row row = inTurns(
                         "in batches, v" + net.family(),
@@ -96,7 +96,7 @@ final class Handshakes implements Part {
         nodes.keySet().forEach(column -> values.put(column, new Samples(new double[rounds])));
         List<String> columns = List.copyOf(values.keySet());
         for (int round = 0; round < rounds; round++) {
-            // Alternate the order, because a node's position in the round affects what the CPU caches hold.
+            // Reverse the order in every other round, because each measurement affects the CPU caches for the next.
             for (String column : round % 2 == 0 ? columns : columns.reversed()) {
                 values.get(column).values()[round] = turn.on(nodes.get(column), round);
             }

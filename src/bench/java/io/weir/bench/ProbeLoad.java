@@ -52,7 +52,9 @@ final class ProbeLoad implements HealthProber.Sink {
         this.seconds = seconds;
     }
 
-    /** @param arguments the type of check, the number of targets, and the seconds to measure */
+    /**
+     * Runs the health checks. The arguments are the type of check, the number of targets, and the seconds to measure.
+     */
     public static void main(String[] arguments) throws Exception {
         ProbeLoad load = new ProbeLoad(Integer.parseInt(arguments[2]));
         HealthCheck check = check(HealthCheck.Type.valueOf(arguments[0]));

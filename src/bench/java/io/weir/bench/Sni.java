@@ -25,8 +25,8 @@ final class Sni implements Part {
     private static final int CONNECTIONS = 64;
 
     /**
-     * The factor by which the usual number of rounds is multiplied. This benchmark needs more samples, because the cost
-     * per handshake is smaller than the measurement noise on a shared machine.
+     * This benchmark runs this many times the usual number of rounds. It needs more samples, because the CPU time of a
+     * handshake is small compared with the noise on a shared machine.
      */
     private static final int ROUNDS_FACTOR = 5;
 
@@ -128,8 +128,8 @@ final class Sni implements Part {
         for (Hook hook : Hook.values()) {
             double weir = added.median(hook.byName());
             double haproxy = added.median(HAPROXY);
-            // Noise can make the added CPU time negative. A negative ratio would always meet the goal, so do not check
-            // the goal in that case.
+            // Measurement noise can make a load balancer seem to add negative CPU time. The ratio of Weir to HAProxy is
+            // then meaningless, so the goal for that ratio is not checked.
             added = weir > 0 && haproxy > 0
                     ? added.with(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
                     : added.noting(hook + ": too noisy to judge");

@@ -21,7 +21,6 @@ public record ClusterNode(NodeId node, State state, UUID boot, String address, D
         /** The node has shut down cleanly and left the cluster. */
         LEFT;
 
-        /** Whether the node still counts as a member of the cluster. */
         public boolean isPresent() {
             return this == ALIVE || this == SUSPECTED;
         }

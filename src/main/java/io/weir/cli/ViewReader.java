@@ -33,7 +33,7 @@ public final class ViewReader {
         Object read(JsonNode json);
     }
 
-    /** @param components reads each component from the record's JSON object */
+    /** How to build a record from a JSON object: its constructor, and one reader for each of its components. */
     private record RecordType(Constructor<?> constructor, List<Reader> components) {}
 
     private static final Map<Class<?>, RecordType> RECORDS = new ConcurrentHashMap<>();
@@ -72,7 +72,7 @@ public final class ViewReader {
         List<Class<?>> classes = new ArrayList<>();
         for (RecordComponent component : view.getRecordComponents()) {
             boolean unwrapped = component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
-            String key = kebab.translate(component.getName()).intern(); // for fast lookups of Jackson's interned names
+            String key = kebab.translate(component.getName()).intern(); // speeds up lookups, as Jackson interns too
             Reader value = reader(component.getGenericType());
             components.add(unwrapped ? value : object -> value.read(object.path(key)));
             classes.add(component.getType());

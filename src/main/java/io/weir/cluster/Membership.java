@@ -90,7 +90,7 @@ public final class Membership implements AutoCloseable {
                 new NetworkEvents());
     }
 
-    /** @throws IllegalStateException if this host's name does not resolve, or peers could not reach the host */
+    /** Throws {@link IllegalStateException} if this host's name does not resolve, or peers could not reach it. */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
         AdvertisedAddress.of(AdvertisedAddress.bound(settings));
@@ -126,7 +126,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** Sets the source of this node's readiness, which is sent in each handshake. The supplier must not block. */
+    /** Sets the supplier of this node's failover readiness, which each handshake sends to the peer. Must not block. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -203,12 +203,11 @@ public final class Membership implements AutoCloseable {
                 .orElse(false);
     }
 
-    /** Sets the consumer of {@link #sendFacts} frames. It must throw IllegalArgumentException for a bad frame. */
+    /** Sets the handler of the target state that peers send. It must throw IllegalArgumentException if malformed. */
     public void onFacts(BiConsumer<NodeId, byte[]> consumer) {
         facts = consumer;
     }
 
-    /** Starts replication of flows over a link to each member. */
     public void replicateFlows(Replication replication) {
         flows.replicate(replication);
     }
@@ -218,7 +217,7 @@ public final class Membership implements AutoCloseable {
         flows.share(exchange);
     }
 
-    /** Changes the keys and security settings of all links. Queued frames are kept for peers that still qualify. */
+    /** Changes the keys and security settings of all links. Queued frames are kept if their peer is still allowed. */
     public void use(Keyring keyring, Cluster settings) {
         links.use(security(keyring, settings));
     }
@@ -239,7 +238,7 @@ public final class Membership implements AutoCloseable {
     /** Removes a node that died or left from the member list. Returns false if the node is alive or unknown. */
     public boolean forget(NodeId node) {
         Optional<PeerAddress> gone = peers.forget(node);
-        // Stop contacting the removed node's address, unless another member now uses it.
+        // Stop expecting a peer at the removed node's address, unless another member now uses that address.
         gone.filter(own -> !peers.isPresent(own)).ifPresent(search::forget);
         gone.ifPresent(own -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), own));
         return gone.isPresent();
@@ -268,7 +267,7 @@ public final class Membership implements AutoCloseable {
         return search.next(present().size() > 1, links);
     }
 
-    /** Returns why the seeds are unreachable; empty unless this node was alone for {@code :push-pull-interval-ms}. */
+    /** Describes why no seed answers, once this node has had no peers for {@code :push-pull-interval-ms}. */
     public Optional<String> alone() {
         return search.alone(links);
     }
@@ -306,7 +305,10 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** Returns the address of an older node with the same name, if any. It keeps this node out until a restart. */
+    /**
+     * Returns the address of an older node that has this node's name. If there is one, this node stays out of the
+     * cluster until it is restarted.
+     */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
@@ -339,7 +341,7 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** Refuses data from a peer whose name is taken by another live node, because data is stored by node name. */
+        /** Refuses data from a peer that uses another live node's name, as it would overwrite that node's data. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

@@ -7,7 +7,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs membership events. Logging in the scalecube library is disabled, because it logs dead peers continuously. */
+/** Logs membership events. The scalecube library's own log is disabled, as it reports dead peers continuously. */
 final class MembershipLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(MembershipLog.class);

@@ -45,13 +45,13 @@ final class MissingPeers {
                 .toList();
     }
 
-    /** Forgets a removed peer's addresses. Any that are seeds are still contacted, as a new node may use them. */
+    /** Forgets a removed peer's addresses. A seed address is still tried, in case a new node takes it over. */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
     }
 
-    /** Reverses {@link #forget} for the seed addresses at which a peer has appeared again. */
+    /** Undoes {@link #forget} for the matching seed addresses. Called when a peer is seen there again. */
     synchronized void expect(Predicate<PeerAddress> isOfPeer) {
         forgottenSeeds.removeIf(isOfPeer);
     }

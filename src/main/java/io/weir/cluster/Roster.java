@@ -81,7 +81,7 @@ final class Roster {
 
     List<MembershipEvent> added(NodeId node, UUID boot, PeerAddress address, long now) {
         if (node.equals(self)) {
-            return List.of(); // if another node uses this node's name, the handshake detects the conflict
+            return List.of(); // ignore this node's own name; the handshake detects if a peer uses it too
         }
         Instance next = new Instance(node, boot, address, now);
         Instance holder = holders.get(node);
@@ -119,7 +119,7 @@ final class Roster {
                 .ifPresent(start -> start.hasSuccessor = !start.boot.equals(boot));
     }
 
-    /** Declares a node dead if it has restarted but its new process has not joined in time. Called regularly. */
+    /** Declares a node dead if it has restarted but its new process has not joined in time. Call this periodically. */
     List<MembershipEvent> expire(long now) {
         List<MembershipEvent> events = new ArrayList<>();
         for (Instance start : List.copyOf(holders.values())) {
@@ -170,7 +170,7 @@ final class Roster {
         gone.stream().limit(Math.max(0, gone.size() - GONE)).forEach(start -> holders.remove(start.node));
     }
 
-    /** Applies a member's status (alive or suspect) that was found in a scalecube message. */
+    /** Applies a report that a member is alive or suspected, taken from a message of the SWIM library (scalecube). */
     List<MembershipEvent> seen(MessageAllowlist.Sighting sighting, long now) {
         UUID boot;
         try {
@@ -185,7 +185,10 @@ final class Roster {
         };
     }
 
-    /** @param incarnation SWIM's incarnation number, which a member increments to prove that it is alive */
+    /**
+     * Marks a live member as suspected. The call is ignored if the member has already refuted the suspicion, which in
+     * SWIM it does by incrementing its incarnation number.
+     */
     List<MembershipEvent> suspect(UUID boot, int incarnation, long now) {
         return holder(boot)
                 .filter(start -> start.state == State.ALIVE && incarnation >= start.incarnation)
@@ -231,9 +234,9 @@ final class Roster {
     }
 
     /**
-     * Decides whether to keep a connection, given the node that answered at the dialed address. The node is accepted at
-     * its own advertised or known address, and refused at another member's address. At any other address, such as a
-     * VIP, a new node is accepted, but a known member is reached at its own address instead.
+     * Decides whether to keep an outgoing connection, based on which node answered at the dialed address. The
+     * connection is closed in two cases: the dialed address belongs to a different member, or a known member answered
+     * at an alias such as a VIP. A known member is contacted only at its own address.
      *
      * @param own the address that the answering node advertises
      */

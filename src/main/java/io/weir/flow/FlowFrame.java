@@ -35,8 +35,8 @@ sealed interface FlowFrame {
     record Head(int stream, int number, int millis) {}
 
     /**
-     * Starts a replication stream. No flows are sent until this frame is acknowledged, so an unresponsive peer causes
-     * no work. The frame is repeated every second until the sender starts to scan its flow table.
+     * Starts a replication stream. The sender repeats this frame every second until it starts to scan its flow table.
+     * It sends no flows before the peer's acknowledgment, to avoid wasting work on an unresponsive peer.
      *
      * @param table the id of the sender's flow table; see {@link OwnFlows#table}
      * @param secret the key with which both nodes hash flows for their checksums
@@ -75,7 +75,7 @@ sealed interface FlowFrame {
     /** Requests the checksum of each hash bucket, because the overall checksums do not match. */
     record Differ(int stream) implements Answer {}
 
-    /** Asks the sender to resend all flows in these hash buckets. */
+    /** Asks a peer to resend all of its flows that are in these hash buckets. */
     record Ask(int stream, BitSet buckets) implements Answer {}
 
     /** Asks the sender to start a new stream, because the current stream cannot be continued. */

@@ -84,7 +84,7 @@ public record ControlPlane(
             return new RateLimits(Optional.empty(), Optional.of(rate));
         }
 
-        /** Returns these limits, overridden by those that are set in {@code other}. */
+        /** Returns a copy in which each limit that {@code other} sets replaces the current one. */
         public RateLimits with(RateLimits other) {
             return new RateLimits(other.perSource.or(() -> perSource), other.perTarget.or(() -> perTarget));
         }
@@ -104,11 +104,10 @@ public record ControlPlane(
         public enum Count {
             /** Counts each packet that would open a connection, even if its source address is forged. */
             ATTEMPTS,
-            /** Counts only completed TCP handshakes, which a forged address cannot produce. UDP is not limited. */
+            /** Counts only completed TCP handshakes, so forged SYNs use no tokens. UDP is not limited. */
             HANDSHAKES
         }
 
-        /** Creates a limit that counts connection attempts. */
         public Rate(int perSecond, int burst) {
             this(perSecond, burst, Count.ATTEMPTS);
         }

@@ -10,9 +10,9 @@ public final class Heap {
     public static final long LIMIT = Runtime.getRuntime().maxMemory();
 
     /**
-     * The maximum number of values in one EDN or JSON document, counting keys and brackets. Ten thousand proxies with
-     * one route each need 500,000 values. At up to 90 bytes per value, a document fills less than a quarter of the
-     * heap.
+     * The maximum number of values in one EDN or JSON document, counting keys and brackets. A value takes up to 90
+     * bytes, so the limit keeps a document below a quarter of the heap. For scale, 10,000 proxies with one route each
+     * need 500,000 values.
      */
     public static final int MAX_VALUES = (int) Math.min(1_000_000, LIMIT / 384);
 
@@ -20,7 +20,6 @@ public final class Heap {
     public static final String ADVICE = "the heap is limited to " + (LIMIT >> 20)
             + " MiB: give the host or the service more memory, or set -Xmx in JAVA_TOOL_OPTIONS";
 
-    /** The message for a document with more than {@link #MAX_VALUES}. */
     public static final String TOO_MANY_VALUES =
             "more than " + MAX_VALUES + " values" + (MAX_VALUES < 1_000_000 ? "; " + ADVICE : "");
 

@@ -2,7 +2,7 @@ package io.weir.model;
 
 import java.util.List;
 
-/** Chooses one of several error messages. Weir no longer uses this class, but external programs may. */
+/** Chooses the most useful of several error messages. Unused in Weir, but kept because it is public API. */
 public final class Problems {
 
     public static final String UNKNOWN_KEY = "unknown key :";

@@ -1,6 +1,5 @@
 package io.weir.model;
 
-/** The protocols that a proxy can balance, with their IP protocol numbers. */
 public enum Protocol {
     TCP(6),
     UDP(17);

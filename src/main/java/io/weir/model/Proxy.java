@@ -168,8 +168,8 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is not set, this is true
-     * if the default group has no target in some VIP's address family. A host name counts for both families.
+     * Whether full NAT translates between IPv4 and IPv6. {@link ProxyOption#CROSS_FAMILY} decides if it is set.
+     * Otherwise translation is on if a VIP has no default target of its own family. Host names count as both families.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT
@@ -188,7 +188,6 @@ public record Proxy(
                 : List.of();
     }
 
-    /** Returns all target groups: the default group, and the group of each source route and SNI route. */
     public Stream<Group> groups() {
         return sourceRoutes.isEmpty() && sniRoutes.isEmpty()
                 ? Stream.of(defaultGroup)

@@ -11,11 +11,11 @@ import java.util.stream.Stream;
  * One target of a group with everything that affects its share of new connections.
  *
  * @param weight the configured weight, 0 to 65535
- * @param among the number of addresses of the target's host name, which share the weight equally; otherwise 1
+ * @param among how many addresses share the weight equally; above 1 only if a host name has several addresses
  * @param exclusions all exclusions that apply, most important first
  * @param halfOpenShare the fraction of its weight (0 to 1) that the target gets while its circuit is half-open
  * @param recoveryPercent the percentage of the weight (1 to 100) during slow start; otherwise 100
- * @param connectionsFactor the factor that unweighted least connections applies to the weight; otherwise 1
+ * @param connectionsFactor a multiplier that cancels the weight if least connections must ignore weights; otherwise 1
  */
 public record Candidate(
         int weight,
@@ -103,7 +103,7 @@ public record Candidate(
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
-    /** Whether the target is an unused backup or has weight 0. Other targets do not take over its weight. */
+    /** Whether the target is an unused backup or has weight 0, so that it has no traffic to redistribute. */
     boolean isSpare() {
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }

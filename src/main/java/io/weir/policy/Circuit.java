@@ -44,12 +44,12 @@ public sealed interface Circuit {
      * The circuit is open, so the target gets no new connections.
      *
      * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param usual the number of recent connections when the circuit opened; it scales the first trial weight
+     * @param usual the target's normal load, measured as the connections in the window before the circuit opened
      * @param why a human-readable reason
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** @param usual the number of recent connections when the circuit opened; it scales the first trial weight */
+    /** The target gets a few trial connections. {@code usual} is its normal load, as in {@link Open}. */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {
@@ -139,7 +139,7 @@ public sealed interface Circuit {
         boolean rateCounts = total.concluded() >= breaker.minRequests();
         boolean tooMany = total.errors() >= breaker.errorThreshold()
                 && (!rateCounts || total.errorRate() >= breaker.errorRateThreshold());
-        // Open only on a new error. Without one, the error rate can still rise as old successes leave the window.
+        // Open only if this sample has an error. The error rate also rises when old successes leave the window.
         if (!tooMany || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }

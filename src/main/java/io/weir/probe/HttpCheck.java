@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The checks {@code :type :http} and {@code :https}. A check sends one request on a new connection, and does not follow
- * redirects. It reads the body briefly, because closing while the server is still sending would cause a reset.
+ * The HTTP and HTTPS health checks. A check sends one request on a new connection, and does not follow redirects. It
+ * also reads the body for a short time, because closing a socket that has unread data would send an RST.
  */
 record HttpCheck() implements Check {
 

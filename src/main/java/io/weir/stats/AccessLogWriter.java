@@ -39,7 +39,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long a problem is reported after log lines were dropped. A metrics scrape must be able to see it. */
+    /** How long dropped log lines are reported as a problem: long enough for a metrics scrape to see it. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
     private final Subscription<Sourced<Closed>> subscription;
@@ -82,7 +82,7 @@ final class AccessLogWriter implements AutoCloseable {
         return writer;
     }
 
-    /** @param pollInterval the longest time to wait for events before checking whether the log file was rotated */
+    /** The writer checks at least every {@code pollInterval} whether the log file was rotated. */
     AccessLogWriter(
             Subscription<Sourced<Closed>> subscription,
             RotatingFile file,
@@ -227,8 +227,8 @@ final class AccessLogWriter implements AutoCloseable {
     public void close() {
         subscription.close();
         failedOnes.close();
-        stop.countDown(); // do not interrupt the thread: that would close the file in the middle of a line
-        if (Interrupts.await(thread::join)) { // otherwise the thread may still be writing
+        stop.countDown(); // an interrupt would close the file in the middle of a line, so use a latch
+        if (Interrupts.await(thread::join)) { // if the wait is interrupted, the writer may still be using the file
             finish();
             file.close();
         }

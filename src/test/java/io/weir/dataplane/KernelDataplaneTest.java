@@ -104,7 +104,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void stale_connection_counters_are_deleted_after_256_target_removals_or_on_target_index_reuse() throws Exception {
+    void counters_of_removed_targets_are_deleted_after_256_removals_or_when_the_index_is_reused() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -160,7 +160,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void an_address_stays_in_the_protected_hosts_map_while_any_target_uses_it() throws Exception {
+    void a_host_address_stays_in_the_target_firewall_until_its_last_target_is_removed() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

@@ -4,9 +4,7 @@ package io.weir.failover;
 public enum Blow {
     /** Both network cables of the host are disconnected at the same time. */
     CUT("host dies (cables cut)"),
-    /** {@code kill -9} of all processes on the host. */
     KILL("kill -9 of all processes"),
-    /** SIGSTOP of all processes on the host. */
     FREEZE("SIGSTOP of all processes"),
     /** keepalived is stopped cleanly, and hands the VIPs over to its peer. */
     PLANNED("planned switchover"),

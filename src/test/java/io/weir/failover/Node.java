@@ -87,7 +87,7 @@ public final class Node implements AutoCloseable {
         signal(signal, balancer.processes().stream());
     }
 
-    /** Sends a signal and returns the time. */
+    /** Sends a signal to the processes, and returns the time at which it was sent. */
     private Instant signal(String signal, Stream<Long> processes) {
         String pids = processes.map(String::valueOf).collect(Collectors.joining(" "));
         // Ignore errors from kill, because a keepalived script in the list may have exited already.

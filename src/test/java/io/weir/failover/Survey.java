@@ -69,8 +69,8 @@ final class Survey {
     }
 
     /**
-     * Records the time at which the fault was injected. The measurement then includes all connections that were
-     * established before that time, even if they broke later.
+     * Records the time at which the test injected the fault. Every connection that was established before that time is
+     * added to the measurement, even if it has broken since.
      */
     boolean struck(long at) {
         Map<Boolean, List<Talk>> before = attempts.stream()
@@ -88,7 +88,7 @@ final class Survey {
         }
     }
 
-    /** Records the duration of one iteration of the client's event loop, to reveal stalls of the client itself. */
+    /** Records how long one iteration of the client's event loop took, to show if the test client itself stalled. */
     void paused(long nanos) {
         longestPause = Math.max(longestPause, nanos);
     }
@@ -119,8 +119,8 @@ final class Survey {
     }
 
     /**
-     * Ends the measurement and returns its results. A connection that is still waiting for overdue data is counted as
-     * "silent".
+     * Ends the measurement and returns its results. A connection counts as "silent" if the data that it expects is
+     * overdue.
      */
     Outcome tell(long now, int perSecond) {
         Map<Group, Held> held = new EnumMap<>(Group.class);

@@ -39,7 +39,7 @@ final class Wheel {
         }
     }
 
-    /** Returns the milliseconds until the next tick that has work, or about {@code longest} if that is sooner. */
+    /** Returns the milliseconds until the next scheduled work, but at most {@code longest} rounded up to a tick. */
     long pauseUntilWork(long longest) {
         int ticks = 1;
         while (ticks * pause() < longest

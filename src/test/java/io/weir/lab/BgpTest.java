@@ -55,7 +55,7 @@ class BgpTest {
 
     @Test
     @Order(1)
-    void full_NAT_connections_with_routed_source_addresses_survive_when_their_node_stands_by_dies_or_returns()
+    void full_NAT_connections_survive_standby_death_and_return_of_their_node_if_NAT_sources_are_routed()
             throws Exception {
         RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
         pair = cluster;
@@ -91,12 +91,12 @@ class BgpTest {
             allLive(client, CONNECTIONS);
             client.release();
         } catch (RuntimeException | AssertionError failed) {
-            closePair(); // the next test starts its own nodes
+            closePair(); // do not let the next test reuse the nodes of a failed test
             throw failed;
         }
     }
 
-    /** Waits until the trace shows that a server's reply to this NAT source address is forwarded from the VIP. */
+    /** Waits until the trace shows a server's reply to {@code source} being translated to come from {@code vip}. */
     private static void assertTracesReplies(BackgroundProcess trace, String source, String vip) {
         String to = " > " + source + ":";
         assertThat(trace.await(line -> line.contains(to)))
@@ -187,7 +187,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void no_connection_out_of_10000_is_lost_during_node_failures_joins_upgrades_and_a_drain() throws Exception {
+    void all_10000_connections_survive_node_failures_joins_upgrades_and_a_drain() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
                 CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
             // A different table size makes the node copy its flows into new tables, as an upgrade does.
@@ -212,7 +212,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void no_full_NAT_connection_out_of_10000_is_lost_when_one_of_four_nodes_dies_and_returns() throws Exception {
+    void all_10000_full_NAT_connections_survive_when_one_of_four_nodes_dies_and_returns() throws Exception {
         try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             // One at a time, because four nodes that load their programs at once can exceed the start timeout.
@@ -242,7 +242,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void full_NAT_connections_survive_rerouting_as_long_as_the_node_that_opened_them_is_running() throws Exception {
+    void full_NAT_connections_survive_a_route_change_only_while_their_original_node_is_running() throws Exception {
         try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = serverSockets(cluster)
@@ -261,7 +261,7 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // ofOne may include health check connections
+                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // ofOne may also count health checks
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
                     outcome.survivors(), outcome.total(), ofOne);

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Tests a cluster of two nodes on one switch. The test itself moves the VIP and the server's gateway address. */
+/**
+ * Tests a cluster of two nodes on one switch. There is no VRRP: the test simulates a failover by moving the VIP and the
+ * servers' gateway address to the other node.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterLabTest {
@@ -309,11 +312,11 @@ class ClusterLabTest {
         }
     }
 
-    /** This test restarts the first node. The second node has the VIP from the previous test. */
+    /** This test continues from the previous one, which left the first node down and the VIP on the second node. */
     @Test
     @Order(6)
     @Tag("slow")
-    void connections_fail_over_to_a_peer_even_if_its_weir_process_was_down_when_the_owner_died() throws Exception {
+    void a_peer_takes_over_connections_even_if_its_weir_process_was_down_when_their_node_died() throws Exception {
         node(1).run("ip link set eth0 up");
         startAgain(1);
         try (Conversation talking = Conversation.tcp(client, VIP, 80);

@@ -99,7 +99,7 @@ class ExamplesTest {
         return site.serverV4(1);
     }
 
-    /** Opens a connection through a separate proxy, so that ending it does not change the counters of other tests. */
+    /** Opens a connection that a test may end. It uses its own proxy, so the counters of other tests do not change. */
     private static Conversation open() {
         try {
             Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, 82);
@@ -229,12 +229,12 @@ class ExamplesTest {
     }
 
     /**
-     * This example runs in its own process, inside the test's network namespace. Health checks run on virtual threads,
-     * which use the namespace in which the JVM was started.
+     * This example needs its own JVM, started inside the test's network namespace. The reason is that health checks run
+     * on virtual threads, which always use the namespace in which their JVM was started.
      */
     @Test
     @Order(4)
-    void target_health_can_be_observed_forced_and_checked() {
+    void the_health_example_checks_a_target_overrides_its_health_and_observes_its_failure() {
         Host host = site.serverHost(1);
         Endpoint target = Endpoint.of("127.0.0.1", 8081);
         Path file = site.lab().write("health.edn", """

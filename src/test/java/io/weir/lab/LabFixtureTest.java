@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the lab network without Weir. If this test fails, failures of other lab tests are not caused by Weir. */
+/** Tests the lab's network setup, without running Weir. If this test fails, the fault is in the lab, not in Weir. */
 @LabTest
 class LabFixtureTest {
 

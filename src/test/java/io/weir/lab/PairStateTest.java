@@ -161,19 +161,19 @@ class PairStateTest {
     }
 
     /**
-     * After installation, the package starts a node without proxies. The operator then restarts the node with a real
-     * configuration.
+     * The test imitates an installation. The package starts a node without proxies, and the operator then restarts the
+     * node with a real configuration.
      */
     @Test
     @Order(4)
-    void a_node_is_not_ready_after_its_first_setup_until_it_is_in_sync_with_its_peer() {
+    void a_newly_configured_node_is_not_ready_until_it_is_in_sync_with_its_peer() {
         Host host = lan.addHost("lb3", 3);
         Weir weir = new Weir(host, "lb3");
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // The new node will have the id of its peer, so one of them must leave the cluster. Normally the newer node
-        // leaves, but the choice is random if they started within 5 s of each other.
+        // The test gives the new node the same ID as its peer, so one of the two must leave the cluster. The newer node
+        // leaves only if their start times differ by more than 5 s. Otherwise the choice is random.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // The test gives the new node the ID of its peer, so it can never get in sync and must stay not ready.
@@ -194,7 +194,7 @@ class PairStateTest {
         });
     }
 
-    /** A proxy whose server has a connection limit. Closed connections must not count against that limit. */
+    /** A proxy with one server that has a connection limit. Tests use the limit to detect miscounted connections. */
     private record LimitedService(Host server, String vip) {
 
         /** Starts a server at 192.0.2.{@code number}, gives the first node the VIP, and configures the proxy. */

@@ -24,7 +24,7 @@ abstract class RemovedListenerCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
-    void an_interface_without_listeners_stays_attached_across_a_restart_until_its_connections_end(String change)
+    void weir_stays_attached_to_an_interface_without_listeners_until_the_last_connection_ends(String change)
             throws Exception {
         String before = node.config(control.targets(100));
         String after = change.equals("moved")
@@ -53,7 +53,8 @@ abstract class RemovedListenerCases {
     }
 
     @Test
-    void a_connection_survives_if_its_proxy_leaves_the_interface_and_no_listener_remains() throws Exception {
+    void a_connection_survives_if_its_proxy_moves_to_another_interface_and_the_last_listener_is_removed()
+            throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"

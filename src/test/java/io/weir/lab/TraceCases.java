@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests {@code weir trace} on the node of {@link DiagnosisTest}. {@code DiagnosisTest} counts failed connections, and
- * these tests would add to the count, so they run last.
+ * Tests {@code weir trace}, reusing the node that {@link DiagnosisTest} started. These tests run last, because they
+ * cause failed connections, which would change the counts that {@code DiagnosisTest} asserts.
  */
 abstract class TraceCases {
 
@@ -83,7 +83,7 @@ abstract class TraceCases {
 
     @Test
     @Order(22)
-    void a_trace_is_exclusive_and_rate_limited_and_ends_when_its_command_is_killed() {
+    void only_one_trace_runs_at_a_time_and_it_is_rate_limited_and_ends_when_its_command_is_killed() {
         weir.awaitNoTrace();
         Program first = weir.start(List.of(), "trace", "--client", STRANGER);
         first.await(line -> line.contains("tracing"));

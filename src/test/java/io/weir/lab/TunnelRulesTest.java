@@ -80,7 +80,10 @@ class TunnelRulesTest {
         assertThat(refused.errors()).anyMatch(line -> line.contains("no IPv6 address is known"));
     }
 
-    /** The IPv6 proxy needs a separate process: Java lists the IPv6 addresses of the process's own namespace. */
+    /**
+     * Runs {@code weir backend}. For the IPv6 proxy, the command runs in a separate process inside the lab's network
+     * namespace, because Java lists only the IPv6 addresses of the namespace in which its process runs.
+     */
     private Program.End backend(String proxy, String... options) {
         String[] words = Stream.concat(
                         Stream.of("backend", "-c", lab.file("weir.edn").toString(), proxy), Stream.of(options))

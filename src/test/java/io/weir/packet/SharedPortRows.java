@@ -141,8 +141,8 @@ final class SharedPortRows {
                                             .sent(story.forwarded(ack));
                                     Packet reset = story.tcp(OTHER_CLIENT, VIP, RST);
                                     story.client(reset)
-                                            // The RST frees OTHER_CLIENT's slot in the hash bucket. The lookups below
-                                            // must still find CLIENT's flow, which is in a later slot.
+                                            // This RST deletes OTHER_CLIENT's flow and leaves a gap in the hash bucket.
+                                            // CLIENT's flow comes after the gap, and must still be found below.
                                             .sent(story.forwarded(reset));
                                     story.client(story.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);
@@ -182,10 +182,7 @@ final class SharedPortRows {
                         .counting(Reason.REPLY_TAKEN));
     }
 
-    /**
-     * Opens a second connection from the same client port, this time to OTHER_VIP. Returns its SYN, which was sent to
-     * TARGET.
-     */
+    /** Sends a SYN from CLIENT's port to OTHER_VIP, and expects it to be forwarded to TARGET. Returns the SYN. */
     private static Packet begun(Story story) {
         otherVip(story);
         Packet syn = story.syn(CLIENT, OTHER_VIP);

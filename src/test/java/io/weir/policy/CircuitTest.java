@@ -54,9 +54,9 @@ class CircuitTest {
     }
 
     /**
-     * Each step of a script starts with a time in seconds. An operator's action or connection counts may follow. For
-     * example, {@code 1:9/9/5} means that at second 1, 9 connections have started, 9 have a result, and 5 of those have
-     * failed. The last column lists the circuit's state after each step.
+     * The columns are a description, a script, and the circuit's state after each step of the script. A step starts
+     * with a time in seconds, optionally followed by an operator's action or by connection counts. For example,
+     * {@code 1:9/9/5} means that at second 1, 9 connections have started, 9 have a result, and 5 of those have failed.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -88,7 +88,7 @@ class CircuitTest {
             counts begin anew after a reset        | 1:4/4/4 2:RESET 3:4/4/4              | C C C
             kept open by the operator              | 1:5/5/5 2:OPEN 60:                   | O O O
             """)
-    void sequences_of_samples_lead_to_the_expected_states(String situation, String script, String trail) {
+    void connection_counts_drive_the_circuit_to_the_expected_states(String situation, String script, String trail) {
         List<String> seen = new ArrayList<>();
         Circuit circuit = Circuit.CLOSED;
         for (String step : script.split(" ")) {
@@ -147,7 +147,7 @@ class CircuitTest {
     }
 
     @Test
-    void a_half_open_circuit_admits_no_more_than_its_trial_connections() {
+    void a_half_open_circuit_gets_no_more_traffic_once_all_trial_connections_have_started() {
         Circuit filled = new HalfOpen(Trial.start(60, 3, 5000), 60)
                 .on(new Event.Counted(new Sample(3, 1, 0)), BREAKER, 6000)
                 .state();
@@ -171,9 +171,9 @@ class CircuitTest {
     }
 
     /**
-     * Returns a circuit breaker at time 0, in the state with the given name from the transition table. For SETTLED,
-     * WAITED and any name without its own case, the breaker has been half-open for 100 seconds. In SETTLED, all 3 trial
-     * connections have succeeded. In WAITED, they have started but have no result yet.
+     * Returns a circuit at time 0, in the state that has this name in the transition table. SETTLED and WAITED have
+     * been half-open for 100 seconds. In SETTLED, all 3 trial connections have succeeded. In WAITED, they have started
+     * but have no result yet. The default case has also been half-open for 100 seconds, but without connections.
      */
     private static Circuit state(String name) {
         long longAgo = -100_000;

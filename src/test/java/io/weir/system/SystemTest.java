@@ -42,13 +42,16 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Runs one random scenario for each network topology. {@code ./weir system-test} runs any number of others. */
+/** Runs one random scenario for each network topology. Use {@code ./weir system-test} to run more scenarios. */
 @LabTest
 class SystemTest {
 
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
-    /** The feature combinations that each seed must cover. Each combination must occur within a single service. */
+    /**
+     * For each random seed, the feature combinations that its generated scenario must contain. All features of one
+     * combination must occur in the same service.
+     */
     private static final Map<Long, List<Set<Feature>>> SEEDS = Map.of(
             172_147_006L,
             List.of(
@@ -67,7 +70,7 @@ class SystemTest {
                     Set.of(PER_DATAGRAM, LARGE_DATAGRAMS, IPIP, IPV4)));
 
     @Test
-    void the_invariants_hold_in_each_network_topology() {
+    void a_random_scenario_passes_all_checks_in_each_network_topology() {
         SEEDS.forEach((seed, sets) ->
                 sets.forEach(features -> assertThat(Scenario.of(seed).services())
                         .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, sets)

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Marks tests that open pages in Chromium. They have the same requirements as {@link KernelTest}. Root is needed so
- * that the browser's processes can be ended with the test.
+ * Marks tests that open pages in Chromium. They have the same requirements as {@link KernelTest}. They need root to
+ * make sure that the browser's processes end when the test ends.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -74,7 +74,7 @@ public final class MemoryDataplane implements Dataplane {
     public volatile Function<Write, String> refusal =
             write -> "the kernel refused " + write.getClass().getSimpleName();
 
-    /** Selects writes that succeed but are reported as failed, which is the hardest case for the engine. */
+    /** Selects writes that take effect but still throw. The engine must cope with such a false error. */
     public volatile Predicate<Write> lies = write -> false;
 
     public volatile boolean unreadable;
@@ -103,9 +103,9 @@ public final class MemoryDataplane implements Dataplane {
     }
 
     /**
-     * Creates a data path that checks after each write that no entry refers to a missing entry. Use it only with an
-     * engine that runs on the test's thread. On the engine's own thread, a failed check would end that thread and block
-     * its callers forever.
+     * Creates a data path that checks its tables for dangling references after each write. Use it only if the test's
+     * thread runs the engine. If the engine had its own thread, a failed check would kill that thread, and the test
+     * would wait forever for the engine's answer.
      */
     public static MemoryDataplane strict() {
         return new MemoryDataplane(true, Map.of());
@@ -225,7 +225,7 @@ public final class MemoryDataplane implements Dataplane {
         }
     }
 
-    /** The targets that new connections to a group can reach. */
+    /** The targets to which new connections can be sent in this target group. */
     public Set<Endpoint> reachable(int group) {
         Set<Endpoint> endpoints = new TreeSet<>();
         for (Family family : Family.values()) {

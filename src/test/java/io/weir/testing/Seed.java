@@ -48,7 +48,7 @@ public final class Seed {
         return new Random(new SplittableRandom(seed).nextLong());
     }
 
-    /** The number of random cases to run, out of the given total. */
+    /** Reduces a number of random test cases for CI and for quick runs. Other runs get the full number. */
     public static int thinned(int cases) {
         return Math.ceilDiv(cases, THINNING);
     }
@@ -60,8 +60,8 @@ public final class Seed {
     }
 
     /**
-     * Runs cases with consecutive seeds. The first failure ends the test and reports its seed. If a seed is given, its case runs
-     * first.
+     * Runs random test cases with consecutive seeds, starting from the seed that {@link #pick} returns. The first
+     * failure ends the test and reports its seed.
      */
     public static void times(int cases, Case one) {
         long first = pick();

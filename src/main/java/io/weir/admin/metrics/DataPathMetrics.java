@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Metrics of the data path: verdicts, tables, TLS hellos, source ports and failed connections. */
 final class DataPathMetrics {
 
     private static final List<HelloOutcome> OUTCOMES = List.of(HelloOutcome.values());

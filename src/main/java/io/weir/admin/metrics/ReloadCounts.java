@@ -33,19 +33,19 @@ public final class ReloadCounts {
     private Optional<String> failure = Optional.empty();
     private double lastGoodAt;
 
-    /** @param startedAt the node's start time, in seconds of Unix time */
+    /** The start time is in seconds of Unix time. */
     public ReloadCounts(double startedAt) {
         this.lastGoodAt = startedAt;
     }
 
-    /** @param at when the reload ended, in seconds of Unix time */
+    /** Counts a successful reload. {@code at} is when it ended, in seconds of Unix time. */
     public synchronized void succeeded(Result result, double at) {
         counts.merge(result, 1L, Long::sum);
         failure = Optional.empty();
         lastGoodAt = at;
     }
 
-    /** @param reasons the error messages, at least one; the status shows only the first */
+    /** Counts a failed reload. {@code reasons} has at least one error message; the status shows only the first. */
     public synchronized void failed(Result result, List<String> reasons) {
         counts.merge(result, 1L, Long::sum);
         failure = Optional.of("the last reload failed, so the previous configuration stays in force: "

@@ -13,7 +13,7 @@ public record ConfigRoutes(ManagedNode node) {
 
     private static final String DRY_RUN = "dry-run";
 
-    /** @param changes the changes made, or in a dry run the changes that would be made */
+    /** The result of a reload. In a dry run, {@code changes} lists the changes that would be made. */
     public record ReloadView(boolean success, String message, List<Change> changes) {}
 
     List<Route> routes() {

@@ -7,7 +7,6 @@ import java.util.List;
 
 record InterfaceRoutes(ManagedNode node) {
 
-    /** @param interfaces the names of one or more network interfaces */
     record InterfacesView(List<String> interfaces) {}
 
     List<Route> routes() {

@@ -79,8 +79,8 @@ public record NodeAddress(
 
     /**
      * Finds the node that uses a configuration file. Errors in the file only cause a warning, because operators must
-     * still be able to reach the running node. A missing file is an error, so that a typo cannot select another node. A
-     * missing file is allowed only if the user gave a URL, or if a node was started with that path.
+     * still be able to reach the running node. A missing file is an error, so that a mistyped path cannot select
+     * another node. The exceptions are that the user also gave a URL, or that a node was started with the missing file.
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
@@ -99,7 +99,7 @@ public record NodeAddress(
         }
     }
 
-    /** @throws CommandFailure if the configuration file and the option --pin-path name different paths */
+    /** Throws {@link CommandFailure} if the configuration file and the option --pin-path name different paths. */
     public static void requirePinPath(
             Path option, Optional<Path> file, CommandServices services, Consumer<String> note) {
         file.flatMap(config -> locate(config, false, services, note))
@@ -156,7 +156,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // omit the cause: its path may be a key given by mistake
+        } catch (NoSuchFileException missing) { // omit the cause: a user may have given the key as the path
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(
@@ -166,7 +166,7 @@ public record NodeAddress(
         }
     }
 
-    /** Extracts an API key from a text. Error messages name the source {@code what}, but never quote the text. */
+    /** Extracts an API key from a text. The text is secret, so errors name only its origin, {@code what}. */
     private static String key(byte[] text, String what) {
         String key = KeyFile.text(text);
         refuseIf(!key.matches("[\\x21-\\x7e]+"), what + " holds no key: a key is one line without blanks");

@@ -23,7 +23,7 @@ final class Privileges {
         CAP_PERFMON(38),
         CAP_BPF(39);
 
-        /** The newer capabilities that are also granted by CAP_SYS_ADMIN. */
+        /** CAP_SYS_ADMIN implies these newer capabilities. */
         private static final Set<Capability> INCLUDED = EnumSet.of(CAP_PERFMON, CAP_BPF);
 
         private final int bit;
@@ -39,10 +39,7 @@ final class Privileges {
 
     private Privileges() {}
 
-    /**
-     * @param more the capabilities needed in addition to CAP_NET_ADMIN, CAP_BPF and CAP_PERFMON
-     * @throws CommandFailure if one is missing
-     */
+    /** Throws {@link CommandFailure} unless the process has CAP_NET_ADMIN, CAP_BPF, CAP_PERFMON and {@code more}. */
     static void require(String command, Capability... more) {
         try {
             missing(Files.readAllLines(STATUS), more).ifPresent(problem -> {

@@ -48,10 +48,7 @@ public final class PcapFile implements AutoCloseable {
                 ByteBuffer.allocate(8).putShort(ETHERNET).putShort((short) 0).putInt(0));
     }
 
-    /**
-     * @param head the captured beginning of the frame
-     * @param length the length of the whole frame
-     */
+    /** Writes one frame. {@code head} is the captured start of the frame, and {@code length} is its full length. */
     public void write(Instant time, byte[] head, int length, boolean isInbound, String comment) throws IOException {
         byte[] text = comment.getBytes(StandardCharsets.UTF_8);
         ByteBuffer body = ByteBuffer.allocate(20 + padded(head) + 4 + padded(text) + 8 + 4)

@@ -43,7 +43,6 @@ public record TopRow(
             return comparator.thenComparing(TopRow::proxyName).thenComparing(TopRow::targetId);
         }
 
-        /** The keyboard key that selects this sort order. */
         public char key() {
             return Character.toLowerCase(name().charAt(0));
         }

@@ -59,7 +59,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         return bytes.array();
     }
 
-    /** @throws RefusedLinkException if the message is malformed */
+    /** Parses the message. Throws {@link RefusedLinkException} if it is malformed. */
     static Hello read(InputStream in) throws IOException {
         ByteBuffer fixed = exactly(in, MAGIC.length + 1);
         if (version(fixed) != FIRST) {

@@ -28,8 +28,8 @@ public interface LinkHandler {
     enum Answer {
         WANTED,
         /**
-         * A known member answered at an alias (an address other than the one it advertises). The connection is closed,
-         * because the member is reached at its advertised address. This is not counted as a refused connection.
+         * A known member answered at an address that it does not advertise, such as a VIP. The connection is closed,
+         * because members are contacted only at their advertised addresses. This does not count as a refusal.
          */
         MEMBER_ELSEWHERE,
         /** This node dialed one member's address, but a different node answered. */

@@ -62,7 +62,7 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text. This is the case for rollbacks and for confirmations. */
+    /** Whether an earlier revision has the same text, as when this revision confirms or rolls back a change. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
@@ -93,8 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node recreates its first revision from the same file. If an operator has acknowledged the loss
-        // of the original revision, do not report the copy as lost too.
+        // A reinstalled node creates its initial revision again, from the same file. If an operator has already
+        // acknowledged that the original was discarded, do not report the new copy as lost.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -114,9 +114,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a node's first revision matches a revision of the winning branch, ignoring embedded allow and deny lists.
-     * The lists may differ because a reinstalled node embeds newer ones, and older versions of Weir embed none. They
-     * are compared only if the winning branch has a single revision and both revisions embed lists.
+     * Whether a node's initial revision equals a revision of the winning branch, except for the embedded allow and deny
+     * lists. A reinstalled node may embed newer lists, and older versions of Weir embed none. Different lists count as
+     * a real difference only if the winning branch has a single revision, and both revisions embed lists.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
@@ -125,12 +125,12 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a revision may be an ancestor of the winning branch. A node that was offline has old revisions whose
-     * links to the branch may have been damaged or pruned. So any revision numbered below the whole branch is assumed
-     * to be an ancestor.
+     * Whether a revision may be an ancestor of the winning branch. Parent links cannot always prove this, because the
+     * revisions in between may have been damaged or pruned while a node was offline. So a revision is assumed to be an
+     * ancestor if its number is lower than all numbers in the branch.
      *
-     * <p>The rule is stricter once the branch has the maximum number of kept revisions. A revision that has a parent
-     * must then also have a timestamp no later than the branch's oldest revision.
+     * <p>There is one exception once the branch has reached its maximum length. A revision that has a parent is then
+     * not an ancestor if it was created later than the branch's oldest revision.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();

@@ -201,7 +201,7 @@ final class HaproxyConditions {
         try {
             matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
         } catch (IllegalArgumentException otherFormat) {
-            // A line is not an IP prefix, so Weir cannot load this file. Its entries are copied into the configuration.
+            // This file has a line that is not an IP prefix, so the configuration cannot refer to it with :file.
         }
         draft.remarks.differs(
                 origin,

@@ -64,7 +64,7 @@ final class Remarks {
         affects(about, effect);
     }
 
-    /** Records how a directive changes behavior, without adding a warning. */
+    /** Records that a directive behaves differently in Weir, but adds no warning. */
     void affects(Directive about, Effect effect) {
         effects.add(Map.entry(about, effect));
     }

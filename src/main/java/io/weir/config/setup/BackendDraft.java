@@ -100,7 +100,7 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // the kernel uses the higher of all/rp_filter and the device's rp_filter, so 2 wins
+        if (isV4) { // the kernel uses max(all/rp_filter, the device's rp_filter), so setting 2 here is enough
             // Loose reverse path filtering (rp_filter = 2) works only if the device has an address.
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 public record TunnelPath(List<Cidr> senders, int mtu) {
 
-    /** The upper limit for the path MTU. Even if this host's link has a larger MTU, later hops may not. */
+    /** The largest path MTU that is assumed. This host's link may have jumbo frames, but later hops may not. */
     private static final int ETHERNET_MTU = 1500;
 
     /**

@@ -57,7 +57,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      */
     public long get(byte[] bytes, int struct, int index) {
         int at = struct + place(index);
-        // Native byte order is always little-endian here.
+        // This assumes a little-endian CPU, which is true on all supported architectures.
         return switch (width) {
             case 1 -> bytes[at] & 0xffL;
             case 2 -> ordered(bytes[at] & 0xff | (bytes[at + 1] & 0xff) << 8);
@@ -74,7 +74,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
                 | (bytes[at + 3] & 0xffL) << 24;
     }
 
-    /** Writes this field to a byte array, which is faster than a memory segment because the C2 JIT compiler is off. */
+    /** Writes this field to a byte array. Weir runs without the C2 compiler, so arrays are faster than segments. */
     public void set(byte[] struct, long value) {
         set(struct, 0, value);
     }
@@ -102,8 +102,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     /**
-     * Swaps the bytes of a big-endian field. Choosing a big-endian ValueLayout at run time would be slower, because the
-     * JIT inlines an access only if its layout is a constant.
+     * Swaps the bytes if the field is big-endian. This is faster than selecting a ValueLayout by byte order at run
+     * time, because the JIT inlines a memory access only if its layout is a constant.
      */
     private long ordered(long value) {
         return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) >>> (Long.SIZE - Byte.SIZE * width) : value;

@@ -22,10 +22,7 @@ public final class RoutesToTargets implements AutoCloseable {
             .sorted(Comparator.comparingInt(Cidr::prefixLength).reversed())
             .toList();
 
-    /**
-     * @param source this host's address on the route
-     * @param network the target's network, if this host has an address in it
-     */
+    /** A route's source address, and the target's subnet if this host has an address in that subnet. */
     public record Route(IpAddress source, Optional<Cidr> network) {
 
         public boolean isInNetwork(IpAddress address) {

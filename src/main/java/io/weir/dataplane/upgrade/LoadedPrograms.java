@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The programs with their pinned maps. Maps of an earlier process are reused if they have the right layout and size.
+ * The loaded BPF programs and their maps. Maps that an earlier process pinned are reused if their layout and size fit.
  *
  * @param jiffies the tick rate of the BPF clock
  * @param summary a log line that says which maps were reused and how many flows were copied
@@ -46,7 +46,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         pins.sets().tidy();
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
-            // First finish the interrupted migration without resizing. If needed, a second load resizes the maps.
+            // A migration of the maps was interrupted. Finish it first, and only then resize the maps if needed.
             LoadedPrograms finished = load(pins, settings, Set.of(), record, how);
             if (finished.objects().maps().entrySet().stream()
                     .noneMatch(map -> hasOtherSize(map.getKey(), map.getValue(), sizes))) {
@@ -72,7 +72,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
                 // Start loading the XDP programs now, so that the verifier runs while the rest of the node starts.
                 ModeChoice.programs(how.listening(), settings.xdpMode()).forEach(objects::preload);
                 if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
-                    // Wait for the verifier now, so that a refused program leaves the earlier data path untouched.
+                    // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
                     objects.awaitPrograms();
                 }
                 Attachments attachments = new Attachments(
@@ -101,8 +101,8 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         });
         own.values().forEach(BpfMap::close);
         if (replaced.contains(MapShape.FLOWS)) {
-            // Also replace the maps that depend on the flow table. These include the counters: during the migration,
-            // flows begin and end in both the old and the new table, so each table needs its own counts.
+            // Also replace the maps that depend on the flow table, including the counters. The old and the new flow
+            // table are both in use during the migration, so each needs its own counters.
             replaced.addAll(Set.of(
                     MapShape.TOTALS,
                     MapShape.PORT_INDEX,

@@ -132,7 +132,7 @@ final class MapCopy {
         }
     }
 
-    /** @return the number of entries that did not fit */
+    /** Writes a batch of entries to the destination map. Returns the number of entries that did not fit. */
     private int flush(MemorySegment batchKeys, MemorySegment batchValues, int count) {
         if (count == 0) {
             return 0;
@@ -172,7 +172,7 @@ final class MapCopy {
         return all.asSlice((long) index * to.valueSize(), to.valueSize());
     }
 
-    /** @return false if the entry did not fit */
+    /** Writes one entry to the destination map. Returns false if the entry did not fit. */
     private boolean put(MemorySegment key, MemorySegment value) {
         try {
             to.update(key, value, to.info().array() ? BpfMap.ANY : BpfMap.NO_EXIST);

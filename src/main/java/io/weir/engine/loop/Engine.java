@@ -46,7 +46,7 @@ public final class Engine implements AutoCloseable {
     private volatile long lastTurn;
     private Optional<Thread> thread = Optional.empty();
 
-    /** @param clock a monotonic clock, in milliseconds */
+    /** The clock must be monotonic and count milliseconds. */
     public Engine(
             Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
         this.reconciliation = new Reconciliation(dataplane, activeFlows, tallies, publisher, outbox);
@@ -151,7 +151,8 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            publisher.wake(); // wake snapshot waiters last, so that callers waiting for a command run first
+            // Wake the threads that wait for a snapshot only now, so that those waiting for a command run first.
+            publisher.wake();
         }
         return taken;
     }

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach, or a failed detach if {@code wanted} is empty. A different request ignores the backoff. */
+    /** A failed attach, or detach if {@code wanted} is empty. The backoff delays only retries of the same request. */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -48,8 +48,8 @@ final class Installer {
     }
 
     /**
-     * Refuses a proxy's first SNI route if the kernel cannot load the SNI programs. With that route, the proxy would
-     * accept no connections. The check is skipped at startup, so that the proxies without SNI routes can still run.
+     * Refuses to add SNI routes to a proxy that has none, if the kernel cannot load the SNI programs. The proxy would
+     * stop accepting connections. The check is skipped at startup, so that proxies without SNI routes can still run.
      *
      * @throws RefusedException if the change is refused
      */
@@ -88,12 +88,12 @@ final class Installer {
      */
     Map<String, String> install(Image image, long now) {
         Image before = installed();
-        installed = Optional.empty(); // if a write throws, the maps must be read back
+        installed = Optional.empty(); // if a write below throws, the next call must re-read the kernel's maps
         Map<String, Hook> hooks = new HashMap<>(image.hooks());
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // An attach has failed, so the change may be rolled back. Keep the old interfaces attached for now.
+                // Skip this detach. An attach has failed, so the whole change may be rolled back.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }
@@ -114,8 +114,8 @@ final class Installer {
     }
 
     /**
-     * Lists the writes that are needed. A failed attach or detach is always repeated, because the kernel may have
-     * changed the attachment despite the error.
+     * Lists the writes that turn {@code before} into {@code image}. Also repeats each attach or detach that failed
+     * earlier, even if the two images agree, because the failed call may have changed the kernel's state.
      */
     private List<Write> writes(Image before, Image image) {
         List<Write> writes = new ArrayList<>(ImageDiff.diff(before, image));

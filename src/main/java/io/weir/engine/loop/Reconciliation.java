@@ -82,7 +82,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // apply events that arrived meanwhile, because a command may depend on them
+            if (!late.isEmpty()) { // a command may depend on events that were queued just before it, so apply them
                 sendToPeers();
                 fold(late, now);
             }
@@ -107,7 +107,7 @@ final class Reconciliation {
         }
     }
 
-    /** Applies observations. Updates from peers are applied first, so that their effects are not sent back to peers. */
+    /** Applies events to the state. Peers' updates go first, so that their effects are not echoed back to peers. */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
@@ -168,7 +168,8 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            Set<Integer> first = idle; // only the first batch may free idle targets, as it may put them back in use
+            // Only the first batch may free idle targets. Its commands may reuse them, which makes "idle" stale.
+            Set<Integer> first = idle;
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
                 first = Set.of();
@@ -186,7 +187,7 @@ final class Reconciliation {
             Map<String, String> hookErrors = install(now);
             List<String> commandErrors = commandErrors(hookErrors);
             boolean isReportedByCaller =
-                    !accepted.isEmpty() && !commandErrors.isEmpty(); // the command's caller gets the error
+                    !accepted.isEmpty() && !commandErrors.isEmpty(); // the caller sees the error, so do not log it
             if (!isReportedByCaller) {
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
@@ -202,7 +203,7 @@ final class Reconciliation {
                 rollBack(before, now);
             }
             publish();
-            // Commands that accept() has already refused keep their error, because a future completes only once.
+            // This has no effect on commands that accept() has already refused: a future completes only once.
             commands.forEach(command -> command.answer().completeExceptionally(refused));
         } catch (RuntimeException broken) {
             if (mustRollBack(commands, before)) {
@@ -293,9 +294,9 @@ final class Reconciliation {
     }
 
     /**
-     * Selects the attach errors that make a command fail. An error is ignored if Weir chose the interface only because
-     * replies from targets arrive there. Such an attachment is optional: without it, Weir translates the replies on the
-     * interface where they leave the host.
+     * Selects the attach errors that make a command fail. Errors are ignored on interfaces that Weir attaches to only
+     * because targets' replies arrive there. Those attachments are optional, because Weir can also translate a reply
+     * when it leaves the host.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Finds the routes that differ between two snapshots. */
 final class RouteChanges {
 
     private RouteChanges() {}
@@ -41,7 +40,7 @@ final class RouteChanges {
         return List.copyOf(changes);
     }
 
-    /** The old and the new version of a named item. At least one is present. */
+    /** The old and the new version of a proxy or route. At least one version is present. */
     private record Versions<T>(String name, Optional<T> before, Optional<T> after) {
         <U> Versions<U> map(Function<T, U> part) {
             return new Versions<>(name, before.map(part), after.map(part));
@@ -74,8 +73,8 @@ final class RouteChanges {
     }
 
     /**
-     * Pairs the old and new version of each changed item by name. An object that is in both lists is unchanged. Such
-     * objects are found by identity, to avoid hashing every route.
+     * Pairs the old and new version of each changed item by name. An item is unchanged if the same object is in both
+     * lists. Comparing by identity avoids hashing every route.
      */
     private static <T> List<Versions<T>> differing(List<T> before, List<T> after, Function<T, String> naming) {
         int[] positions = Alignment.of(before, after);

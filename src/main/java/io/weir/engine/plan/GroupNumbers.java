@@ -18,10 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. If all users
- * of a group (listeners and routes) change to the same new targets, the number is kept, so one map write updates them
- * all. If only some users change, they get a new number. Keeping the number would briefly send the other users' clients
- * to the wrong targets.
+ * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. If all
+ * listeners and routes of a group change to the same new targets, the group keeps its number, so one map write updates
+ * them all. If only some of them change, those get a new number. Otherwise the unchanged ones would briefly send their
+ * clients to the wrong targets.
  */
 final class GroupNumbers {
 
@@ -43,8 +43,8 @@ final class GroupNumbers {
     private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
 
     /**
-     * @param inMaps the group numbers in the BPF maps, which may include numbers that {@code before} does not know
-     * @param unclaimed the groups that already have a number, but whose reference count is still zero
+     * Starts from the numbers in {@code before}. {@code inMaps} has the numbers that are in the BPF maps, even if
+     * {@code before} lacks them. {@code unclaimed} has the groups that have a number but no references yet.
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, Set<GroupKind> unclaimed, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -73,7 +73,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Decrements a group's reference count. Make all {@link #claim} calls first, or a used group could be freed. */
+    /** Decrements a group's reference count. Call it after all {@link #claim} calls, or a used group may be freed. */
     void release(GroupKind kind) {
         if (uses.add(of(kind), -1) == 0) {
             tables.release(kind);
@@ -89,7 +89,7 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route switches from group {@code number} to {@code to}; empty means it is deleted. */
+    /** Records that a listener or route moves from group {@code number} to group {@code to} (empty if deleted). */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);

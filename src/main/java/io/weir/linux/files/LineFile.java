@@ -24,7 +24,7 @@ public final class LineFile {
     private final int maxBytes;
     private volatile boolean isFailing;
 
-    /** @param maxBytes the size limit; a larger file is treated as unreadable */
+    /** A file larger than {@code maxBytes} is treated as unreadable. */
     public LineFile(Path path, String permissions, int maxBytes) {
         this.path = path;
         this.permissions = permissions;

@@ -42,7 +42,6 @@ public final class OwnFiles {
 
     private OwnFiles() {}
 
-    /** An open file and its resolved path. */
     public record Opened(FileChannel channel, Path file) {}
 
     /**
@@ -94,7 +93,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Under /run/weir, sets the permissions regardless of the umask, because other users' scripts read the files. */
+    /** Sets exact permissions on a path under /run/weir, ignoring the umask, as other users' scripts must read it. */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
             Files.setPosixFilePermissions(created, permissions);
@@ -122,7 +121,7 @@ public final class OwnFiles {
             Files.setAttribute(file, "unix:gid", group, LinkOption.NOFOLLOW_LINKS);
             Files.setAttribute(file, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
         } catch (IOException notAllowed) {
-            // Keep the default ownership. Only root can change the owner, and only a group's members can set the group.
+            // This user may not set the old file's owner or group, so the new file keeps the default ownership.
         }
     }
 
@@ -130,7 +129,7 @@ public final class OwnFiles {
         return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
     }
 
-    /** Atomically replaces a file or symlink. Outside /run/weir, permissions are never wider than the old file's. */
+    /** Atomically replaces a file or symlink. Outside /run/weir, the new file has at most the old permissions. */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = name(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
@@ -209,7 +208,7 @@ public final class OwnFiles {
         try {
             Files.createLink(file, temporary);
         } catch (FileAlreadyExistsException createdConcurrently) {
-            // Another process created the file first. It did so atomically, so its file is complete.
+            // Another process created the file first. That file is complete, because creation is atomic.
         } catch (UnsupportedOperationException noLinks) {
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
@@ -281,7 +280,7 @@ public final class OwnFiles {
         if (Entry.of(existing(directory)).filter(OwnFiles::isOwn).isEmpty()) {
             return;
         }
-        try (Stream<Path> held = Files.list(directory)) { // after close(), untrusted users cannot swap entries
+        try (Stream<Path> held = Files.list(directory)) { // safe, as untrusted users can no longer replace entries
             for (Path each : held.toList()) {
                 if (Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)) {
                     closeAll(each);
@@ -303,7 +302,6 @@ public final class OwnFiles {
         }
     }
 
-    /** Returns the path if it exists, otherwise its nearest ancestor that does. */
     public static Path nearestExisting(Path path) {
         Path parent = path.toAbsolutePath().getParent();
         return parent == null || Files.exists(path) ? path : nearestExisting(parent);

@@ -38,7 +38,7 @@ public record RateLimitedVeth(int first, int second) {
 
     private static final int MAX_MTU = 65_535;
 
-    /** Bytes that TBF adds to each packet's size. Real sizes then hardly matter, so TBF limits packets per second. */
+    /** Bytes that the TBF qdisc adds to each packet's size. This dwarfs real sizes, so TBF in effect counts packets. */
     private static final int OVERHEAD = 60_000;
 
     private static final int USUAL_PACKET = 1_500;
@@ -74,7 +74,7 @@ public record RateLimitedVeth(int first, int second) {
         }
     }
 
-    /** Creates a pair that is down and has no queue. */
+    /** Creates a veth pair, but does not bring it up or add the rate limit. */
     public static void create(String first, String second) {
         NetlinkBody peer = link(0).put(IFLA_IFNAME, second).put(IFLA_MTU, MAX_MTU);
         NetlinkBody info = new NetlinkBody()

@@ -111,7 +111,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
             return true;
         }
         if (address.isLinkLocal()) {
-            return false; // a neighbour on another link can have the same link-local address
+            return false; // a link-local address is unique only per link, so another host may have it too
         }
         try (RoutingTable routes = new RoutingTable()) {
             return routes.isOwn(address.bytes());

@@ -39,12 +39,12 @@ public final class Obstacles {
         this.kernel = kernel;
     }
 
-    /** Reads the settings of the calling thread's network namespace. */
+    /** Reads the firewall, addresses and forwarding settings of the calling thread's network namespace. */
     public static Obstacles ofThisHost() {
         return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
     }
 
-    /** Returns a check for targets that clients can reach directly through this host's firewall. */
+    /** Returns a checker that finds targets that the firewall lets clients reach directly, bypassing the VIP. */
     public ExposedTargets exposedTargets() {
         return ExposedTargets.behind(firewall);
     }
@@ -79,7 +79,7 @@ public final class Obstacles {
         return found.stream().limit(MAX_FINDINGS).map(Finding::problem).toList();
     }
 
-    /** Reports a firewall that drops connections from peers on an interface. */
+    /** Returns a finding if the firewall drops the connections from peers that arrive on this interface. */
     public Optional<Finding> ofPeers(String from, Family family, int port) {
         return droppedInput(
                 "connections from peers",
@@ -125,7 +125,7 @@ public final class Obstacles {
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
-    /** Describes a target's replies. Requests bypass conntrack, so conntrack classifies TCP replies as invalid. */
+    /** Describes a remote target's replies. Conntrack never sees the requests, so it marks TCP replies invalid. */
     private static RequiredTraffic fromRemoteTarget(String via, Listen listen, String to, Endpoint target) {
         return new RequiredTraffic(
                 "the replies of the target " + target + ", which the data path does not handle on " + via,
@@ -141,7 +141,7 @@ public final class Obstacles {
                         protocol.equals("tcp") ? "invalid" : "new"));
     }
 
-    /** Formats the target's ports for the suggested nft rule. The firewall check itself tests only the first port. */
+    /** Formats all of a target's ports for the suggested nft rule, although only the first port was checked. */
     private static String ports(Listen listen, Endpoint target) {
         String ports = target.hasPort() ? target.portText() : listen.portsText();
         return ports.contains(",") ? "{ " + ports + " }" : ports;

@@ -14,8 +14,8 @@ import java.util.function.UnaryOperator;
 /**
  * A node's configuration file, which is read again at each reload.
  *
- * @param statistics whether a command line flag enabled statistics, which overrides the file
- * @param completion adds the settings from the cluster's configuration revision to those from the file
+ * @param statistics whether the command line enables statistics, regardless of what the file says
+ * @param completion a function that merges the cluster-wide configuration into the configuration from the file
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> completion) {
 

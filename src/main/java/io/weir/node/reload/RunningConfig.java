@@ -16,7 +16,7 @@ import java.util.Optional;
 /** The configuration of a running node, as another process reads it. Secrets may be replaced by a placeholder. */
 public record RunningConfig(Desired desired, boolean showsSecrets) {
 
-    /** Replaces each secret that the admin API hides, because the parser requires some value there. */
+    /** The placeholder for each secret that the admin API hides. The configuration parser needs some value. */
     private static final String NOT_SHOWN = "not-shown-by-the-admin-api";
 
     public static RunningConfig fromAdminApi(Map<?, ?> tree) {
@@ -24,13 +24,13 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
         return new RunningConfig(ConfigParts.file(whole).desired(), false);
     }
 
-    /** Reads the configuration that the node on a pin path has recorded. */
+    /** Reads the copy of the configuration that the node with this pin path has saved. */
     public static RunningConfig fromRecord(Path pinPath) {
         return new RunningConfig(ConfigFile.loadWritten(ReloadRecord.configuration(ReloadRecord.of(pinPath))), true);
     }
 
     public List<Change> changesTo(Desired wanted) {
-        // The admin API hides command arguments from a caller with the read-only key, so do not compare them.
+        // The admin API may hide a command's arguments from a read-only caller. Do not report that as a change.
         Map<String, List<String>> commands =
                 new LinkedHashMap<>(wanted.settings().commands());
         commands.replaceAll((name, words) -> {

@@ -27,14 +27,14 @@ public final class KeepalivedFile {
     private final Set<Path> fifos = new HashSet<>();
     private final Map<IpAddress, String> devices = new LinkedHashMap<>();
 
-    /** Each VRRP instance's keywords and their values, which may be empty. The key "" holds global_defs. */
+    /** Maps a VRRP instance's name to its keywords and their values. The global_defs block has the name "". */
     private final Map<String, Map<String, String>> keywords = new HashMap<>();
 
     private boolean isUnderstood = true;
     private boolean followsWeir;
     private boolean tracksReadiness;
 
-    /** @throws UncheckedIOException if the file, or one that it includes, cannot be read */
+    /** Parses the file. Throws {@link UncheckedIOException} if it or an included file cannot be read. */
     public KeepalivedFile(Path path) {
         this.path = path;
         KeepalivedReader.Unexpanded file = KeepalivedReader.unexpanded(path);
@@ -64,7 +64,7 @@ public final class KeepalivedFile {
         return path;
     }
 
-    /** The VRRP instance of each VIP. */
+    /** Maps each VIP to the name of its VRRP instance. */
     public Map<IpAddress, String> instances() {
         return instances;
     }
@@ -78,7 +78,7 @@ public final class KeepalivedFile {
         return fifos;
     }
 
-    /** Returns the interface of each VIP. Omits the VIPs that keepalived puts on its own macvlan. */
+    /** Returns the interface of each VIP, except for VIPs that are on a macvlan that keepalived creates (use_vmac). */
     public Map<IpAddress, String> devices() {
         Map<IpAddress, String> found = new LinkedHashMap<>();
         instances.forEach((address, instance) -> {
@@ -93,7 +93,8 @@ public final class KeepalivedFile {
     /** Returns the VRRP instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
     public List<String> withoutRefresh() {
         return instances.entrySet().stream()
-                // A virtual MAC address needs no gratuitous ARP, because switches learn it from VRRP advertisements.
+                // A virtual MAC needs no gratuitous ARP, because switches learn it from the VRRP advertisements. But
+                // with vmac_xmit_base, the advertisements are not sent from the virtual MAC.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)
@@ -154,7 +155,7 @@ public final class KeepalivedFile {
         }
     }
 
-    /** Stores a keyword with its value. A leading {@code @host} condition is treated as true. */
+    /** Stores a keyword with its value. A leading {@code @host}, which limits a line to one host, is ignored. */
     private void putKeyword(String instance, List<String> words) {
         int at = words.size() > 1 && words.getFirst().startsWith("@") ? 1 : 0;
         keywords.computeIfAbsent(instance, _ -> new HashMap<>())

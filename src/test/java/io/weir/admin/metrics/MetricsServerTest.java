@@ -127,7 +127,7 @@ class MetricsServerTest {
         assertThat(ask("GET", "/metrics").statusCode()).isEqualTo(200);
     }
 
-    /** Opens more stalled connections than the server's limit. */
+    /** The test opens more connections than the server allows, and never completes their requests. */
     @Test
     void unfinished_requests_time_out_and_do_not_block_other_clients() throws Exception {
         List<Socket> dripping = new ArrayList<>();

@@ -257,7 +257,7 @@ class ContractTest {
     }
 
     @Test
-    void the_document_has_exactly_the_routes_of_the_route_table() {
+    void the_openapi_document_lists_exactly_the_routes_that_the_server_implements() {
         List<String> table = rig.table().routes().stream()
                 .map(route -> route.method() + " " + route.path())
                 .toList();
@@ -271,7 +271,7 @@ class ContractTest {
                 page.substring(page.indexOf("\n| path, after `/api/v1` |"), page.indexOf("\n`GET /health` answers"));
         List<String> documented = new ArrayList<>();
         for (String row : table.strip().lines().skip(2).toList()) {
-            // In the manual, "…/x" means the previous path with x as its last segment.
+            // The manual abbreviates paths: after "/a/b", it writes "…/c" for "/a/c".
             Pattern.compile("`(?:…)?(/[^`]*)`")
                     .matcher(row.split("\\|")[1])
                     .results()
@@ -298,7 +298,7 @@ class ContractTest {
     }
 
     @Test
-    void the_document_passes_lint_rules() {
+    void the_openapi_document_passes_lint_rules() {
         assertThat(document.path("openapi").asText()).isEqualTo("3.1.0");
         Set<String> names = new HashSet<>();
         document.path("paths")

@@ -72,11 +72,11 @@ class RevisionFilesTest {
     }
 
     /**
-     * The file "running" names the revision that last ran. Weir writes this file with padding. The test writes it
-     * without padding, which Weir must also accept.
+     * The file "running" records which configuration revision the node last ran. Weir pads this file, but must also be
+     * able to read it without padding, as this test writes it.
      */
     @Test
-    void the_file_that_names_the_running_revision_can_be_read_in_format_1() throws IOException {
+    void the_record_of_the_running_revision_is_readable_in_file_format_1() throws IOException {
         Files.writeString(
                 state.resolve("running"),
                 "weir-running 1\n" + ID + " 0123456789abcdef db.example\n"

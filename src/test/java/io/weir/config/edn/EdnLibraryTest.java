@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import us.bpsm.edn.Keyword;
 import us.bpsm.edn.parser.Parsers;
 
-/** Tests that Weir's EDN reader builds the same tree as the parser of the edn-java library. */
+/** Tests that Weir's EDN parser gives the same results as the edn-java library. */
 final class EdnLibraryTest {
 
     @Test

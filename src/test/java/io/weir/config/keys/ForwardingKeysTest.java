@@ -57,8 +57,8 @@ class ForwardingKeysTest {
     }
 
     /**
-     * Versions without IPv4/IPv6 translation accept all these files. An upgrade must not turn translation on for them,
-     * because clients could then reach targets that they could not reach before.
+     * Each of these configurations was valid before Weir could translate between IPv4 and IPv6. An upgrade must not
+     * enable translation for them, because clients could then reach targets that were unreachable before.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
@@ -95,7 +95,7 @@ class ForwardingKeysTest {
         ``                      | :per-datagram true :session-persistence {:timeout-sec 60} | per-datagram: :session-persistence keeps each client on one target
         ``                      | :on-idle :close                              | :keep or :reset
         """)
-    void a_key_that_cannot_work_is_refused_with_its_location_and_a_fix(String listen, String keys, String message) {
+    void an_unusable_option_is_refused_with_its_name_and_advice(String listen, String keys, String message) {
         assertThatThrownBy(() -> file(listen, "V4", keys))
                 .isInstanceOfSatisfying(
                         ConfigException.class,
@@ -104,7 +104,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void the_data_path_gets_the_first_VIP_of_each_family_as_a_possible_source_address() {
+    void the_first_VIP_of_each_family_is_passed_to_the_data_path_for_use_as_a_NAT_source_address() {
         ConfigFile file = file(":addresses ['2001:db8::80' '192.0.2.81' '192.0.2.80']", "V4", FULL_NAT);
 
         assertThat(options(file, Protocol.TCP).vips())
@@ -147,7 +147,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void the_on_idle_option_causes_a_warning_only_in_a_proxy_without_tcp() {
+    void the_on_idle_option_causes_a_warning_only_if_the_proxy_does_not_listen_on_tcp() {
         assertThat(file("", "V4", ":on-idle :reset").warnings()).isEmpty();
         assertThat(file(":protocols [:udp]", "V4", ":on-idle :reset").warnings())
                 .singleElement()
@@ -167,9 +167,9 @@ class ForwardingKeysTest {
                 .containsExactlyInAnyOrder("proxies[p].cross-family", "proxies[p].per-datagram", "proxies[p].on-idle");
     }
 
-    /** Omitting the values keeps the written file readable for older versions, which do not know these keys. */
+    /** Older versions of Weir do not know these keys, so a written file must omit them unless they are needed. */
     @Test
-    void default_and_implied_values_are_not_written() {
+    void forwarding_options_are_omitted_from_a_written_configuration_if_they_are_default_or_implied() {
         Desired desired = file(":address '2001:db8::80'", "V4", FULL_NAT + ":per-datagram false :on-idle :keep")
                 .desired();
 

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 class ReasonsTest {
 
     /**
-     * Drop reasons for which the BPF function {@code is_drop()} returns false. The data path counts these reasons
-     * directly, and never passes them to {@code refuse()}, its usual way to drop a packet.
+     * Reasons that count as drops although the BPF function {@code is_drop()} returns false for them. Most drops go
+     * through the BPF function {@code refuse()}, but the data path counts these reasons without calling it.
      */
     private static final Set<Reason> NEVER_REFUSED =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
@@ -40,7 +40,7 @@ class ReasonsTest {
     }
 
     @Test
-    void counter_only_drop_reasons_have_the_verdict_dropped() {
+    void reasons_that_bypass_the_refuse_function_are_still_reported_as_drops() {
         assertThat(NEVER_REFUSED).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 

@@ -53,10 +53,12 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
     private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);
 
     /**
-     * @param action return value of the program
+     * The output of a test run.
+     *
+     * @param action the program's return value
      * @param packet the resulting packet
      * @param context the resulting context; empty if there was none
-     * @param nanos average time of a run
+     * @param nanos the average duration of a run
      */
     public record Result(int action, byte[] packet, byte[] context, int nanos) {}
 
@@ -104,8 +106,8 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             MemorySegment out = arena.allocate(Math.max(1, room));
-            // The kernel returns no output context for LIVE_FRAMES runs or SEC("syscall") programs.
-            // These runs have no buffer for an output packet, so room is 0.
+            // Request an output context only if room > 0. room is 0 for LIVE_FRAMES runs and SEC("syscall") programs,
+            // for which the kernel returns neither a packet nor a context.
             boolean contextOut = context.length > 0 && room > 0;
             MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);

@@ -52,7 +52,7 @@ class ExposedTargetsTest {
     }
 
     @Test
-    void targets_are_not_reported_as_exposed_if_the_firewall_may_block_them() throws IOException {
+    void targets_are_not_reported_as_exposed_if_the_firewall_may_block_direct_access() throws IOException {
         assertThat(warning(CLOSED, "eth0", "eth1", "10.0.0.1")).isEmpty();
     }
 

@@ -85,7 +85,7 @@ class FirewallTest {
         assertThat(firewall.dropping(PACKET)).isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
     }
 
-    /** These cases use a packet that is forwarded from eth0 to eth1, with an unknown destination port. */
+    /** In these cases, the packet is forwarded from eth0 to eth1, and Weir does not know its destination port. */
     @ParameterizedTest(name = "{0}: {2}")
     @CsvSource(
             delimiter = '|',
@@ -107,7 +107,7 @@ class FirewallTest {
                 "drop   | passes | ct state vmap { new : accept }",
                 "drop   |        | ip saddr 10.0.0.0/8 accept"
             })
-    void forwarding_is_reported_as_allowed_only_if_acceptance_is_certain(String policy, String result, String rule)
+    void forwarding_counts_as_allowed_only_if_the_rules_surely_accept_it(String policy, String result, String rule)
             throws Exception {
         NAMESPACES.in(
                 "lb",
@@ -128,7 +128,8 @@ class FirewallTest {
                 "passes | ip6    | type filter hook forward priority 0; drop",
                 "passes | ip     | type filter hook input priority 0; drop"
             })
-    void every_hook_on_the_forwarding_path_is_evaluated(String result, String family, String chain) throws Exception {
+    void all_nft_hooks_on_the_forwarding_path_are_evaluated(String result, String family, String chain)
+            throws Exception {
         NAMESPACES.in("lb", "nft 'flush ruleset; table " + family + " other { chain one { " + chain + "; }; }'");
 
         assertThat(passes()).isEqualTo("passes".equals(result));
@@ -153,7 +154,7 @@ class FirewallTest {
     }
 
     @Test
-    void an_nftables_table_with_the_owner_flag_is_not_skipped() throws Exception {
+    void an_nftables_table_with_the_owner_flag_is_also_checked_for_drops() throws Exception {
         String rules = """
                 {"nftables": [{"table": {"family": "inet", "name": "firewalld", "flags": ["owner", "persist"]}},
                  {"chain": {"family": "inet", "table": "firewalld", "name": "input", "hook": "input", "policy": "drop"}}]}""";

@@ -115,7 +115,7 @@ class HostWatchTest {
     }
 
     @Test
-    void a_failed_read_of_the_interfaces_is_retried_without_another_change() throws Exception {
+    void a_failed_read_of_the_interfaces_is_retried_even_if_the_network_does_not_change_again() throws Exception {
         try (HostWatch _ = watch()) {
             view.failures.set(2);
             namespaces.in("lb", "ip link set front mtu 1400");
@@ -124,7 +124,7 @@ class HostWatchTest {
     }
 
     @Test
-    void the_targets_given_at_startup_are_watched_until_a_configuration_is_applied() throws Exception {
+    void routes_to_the_initial_targets_are_watched_until_a_configuration_is_applied() throws Exception {
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip link set front mtu 1400");
             await(() -> view.asked.size() > 1);

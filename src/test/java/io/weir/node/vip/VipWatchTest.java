@@ -40,7 +40,7 @@ class VipWatchTest {
     }
 
     @Test
-    void roles_follow_keepalived_reports_and_each_change_reaches_the_listener() throws Exception {
+    void vrrp_roles_are_updated_from_keepalived_messages_and_each_change_is_published() throws Exception {
         try (VipWatch watch = watch();
                 FileChannel keepalived = keepalived()) {
             send(
@@ -103,7 +103,7 @@ class VipWatchTest {
     }
 
     @Test
-    void a_restart_restores_the_roles_and_applies_queued_reports() throws Exception {
+    void a_restart_restores_the_saved_vrrp_roles_and_applies_changes_that_queued_up_in_the_FIFO() throws Exception {
         try (FileChannel keepalived = keepalived()) {
             try (VipWatch watch = watch()) {
                 send(keepalived, "INSTANCE \"clients\" BACKUP 100", "INSTANCE \"backends\" BACKUP 100");
@@ -117,7 +117,7 @@ class VipWatchTest {
     }
 
     @Test
-    void a_report_that_arrives_during_shutdown_is_not_lost() throws Exception {
+    void a_keepalived_role_change_that_arrives_during_shutdown_is_not_lost() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         CompletableFuture<Void> closing = new CompletableFuture<>();
         VipWatch stopping = new VipWatch(RuntimeFile.ROLES.at(directory.resolve("record")), _ -> inferred, _ -> {
@@ -153,7 +153,7 @@ class VipWatchTest {
     }
 
     @Test
-    void an_inferred_vrrp_role_is_not_stored_until_keepalived_confirms_it() throws Exception {
+    void a_guessed_vrrp_role_is_not_saved_until_keepalived_reports_that_role() throws Exception {
         inferred = Optional.of(Map.of("clients", VipRole.Told.MASTER));
         try (VipWatch watch = watch();
                 FileChannel keepalived = keepalived()) {

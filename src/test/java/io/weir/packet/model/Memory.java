@@ -23,8 +23,8 @@ import java.util.TreeMap;
 final class Memory {
 
     /**
-     * The limit on non-evictable flow records per client port. Once a port has this many, its new UDP flows stay half
-     * open.
+     * The maximum number of flows per client port that cannot be evicted. Beyond this limit, new UDP flows from the
+     * port remain half-open, and therefore evictable.
      */
     private static final int UDP_FLOWS_OF_PORT = 16;
 
@@ -84,7 +84,7 @@ final class Memory {
         return table.ofTarget(flow.answer(), Flow.HALF_OPEN, now) != null;
     }
 
-    /** Whether this client port already has a connection to the same target through another VIP. */
+    /** Whether the flow's client address and port already have a connection to the same target via another VIP. */
     boolean isTaken(Flow flow) {
         Flow standing = table.ofTarget(flow.answer(), Flow.CONFIRMED, now);
         return standing != null && standing.state == State.ESTABLISHED && !isSameVip(standing.key, flow.key);
@@ -102,7 +102,7 @@ final class Memory {
         return table.flows().stream().filter(flow -> flow.isIn(Flow.SHADOWED)).count();
     }
 
-    /** Whether the table can hold one more replicated flow. */
+    /** Whether there is room for one more replica of a peer's flow. */
     boolean takesShadow(Setup setup) {
         return shadowCount() < full(setup);
     }
@@ -237,7 +237,7 @@ final class Memory {
         count(flow.target, Count.ACTIVE, -1);
     }
 
-    /** Whether no packet came within the timeout. */
+    /** Whether the flow has been idle for longer than its timeout. */
     boolean isOver(Flow flow) {
         int seconds = flow.state == State.CLOSING ? Setup.CLOSING_SECONDS : Setup.ESTABLISHED_SECONDS;
         return now - flow.seen > Setup.jiffies(seconds);
