@@ -10,8 +10,8 @@
 
 enum first_insert {
 	FIRST_INSERTED = 0,
-	FIRST_NEEDS_PORT = NO_SLOT, /* the source port is not free, so the full search must choose one */
-	FIRST_REFUSED = -2, /* the table may have a record of the client's address and port, or the bucket is full */
+	FIRST_NEEDS_PORT = NO_SLOT, /* the first NAT source port tried is not free; search for another */
+	FIRST_REFUSED = -2, /* not inserted, because the bucket is full or the client's port may be in the table */
 };
 
 /* Prefetches the bucket that the entry's key hashes to, and returns that bucket. */
@@ -25,8 +25,9 @@ static __always_inline struct flow_bucket *prefetch_home_bucket(const struct flo
 }
 
 /*
- * Prefetches the bucket for insert_first(), to hide the cache miss. Does nothing in full NAT. That mode prefetches the
- * bucket later, together with the index of source ports, so that the CPU waits for both misses at once.
+ * Prefetches the flow table bucket that insert_first() will write, to hide the cache miss. Does nothing in full NAT,
+ * where reserve_first_port() prefetches the bucket together with the table of NAT source ports, so that the two cache
+ * misses overlap.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {
@@ -35,8 +36,9 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 }
 
 /*
- * Tries one random source port, and reserves it if it is free (PORT_FRESH). Returns the position of its slot in the
- * port index, or a negative enum first_insert.
+ * Picks one random NAT source port for the flow, and reserves the port if it is free (PORT_FRESH). Returns the position
+ * of the reservation in the hash table of source ports. On failure, returns FIRST_NEEDS_PORT or FIRST_REFUSED, which
+ * are negative.
  */
 __noinline int reserve_first_port(struct flow_entry *entry)
 {
@@ -80,7 +82,10 @@ static __always_inline enum first_insert insert_first(struct flow_entry *entry)
 	return is_inserted ? FIRST_INSERTED : FIRST_REFUSED;
 }
 
-/* Leaves the flow in scratch->entry to balance(), which searches for a source port and then inserts the flow. */
+/*
+ * Hands the new flow in scratch->entry over to the general code path, balance(). That function searches for a free NAT
+ * source port and then inserts the flow.
+ */
 static __always_inline int continue_with_port_search(struct scratch *scratch, const struct packet *packet,
 						     const struct service *service)
 {

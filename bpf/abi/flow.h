@@ -20,23 +20,27 @@ enum flow_state {
 	FLOW_NONE = 0,		 /* the record is free */
 	FLOW_SYN_SENT = 1,	 /* half open: the client's SYN was seen */
 	FLOW_SYN_RECEIVED = 2,	 /* half open: the target's SYN-ACK was seen */
-	FLOW_PICKED_UP = 3,	 /* half open: adopted mid-stream, because the first packet that this node saw was not a SYN */
+	FLOW_PICKED_UP = 3,	 /* first seen mid-stream (without a SYN), and not yet confirmed */
 	FLOW_UDP_NEW = 4,	 /* half open: only the client has sent datagrams */
 	FLOW_ESTABLISHED = 5,	 /* confirmed (for example by a TCP handshake), and neither closed nor timed out */
 	FLOW_CLOSING = 6,	 /* confirmed, and closed by both ends or reset by the target */
 	FLOW_REPLACED = 7,	 /* the flow has ended, and the expiry timer will free its record */
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
-	FLOW_PICKED_UP_FIN = 9,	 /* half open: adopted mid-stream, and the client has sent its FIN */
+	FLOW_PICKED_UP_FIN = 9,	 /* first seen mid-stream, and not yet confirmed; the client has sent a FIN */
 	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
 	/* A confirmed flow whose idle timeout has passed. Its record is kept only while the table has room. */
 	FLOW_SILENT = 11,
 	/*
-	 * The client is validated, but the table has no room for another confirmed flow. So the flow stays half open
-	 * and can be evicted. Other half-open flows are evicted first.
+	 * The client has been validated (for example by a TCP handshake), but the table has no room for another
+	 * confirmed flow. The flow therefore stays half open. It can be evicted, but only after the ordinary half-open
+	 * flows.
 	 */
 	FLOW_GUEST = 12,
 	FLOW_GUEST_CLOSING = 13, /* the flow was in FLOW_GUEST, and its target has sent a FIN */
-	/* A flow of a :per-datagram listener. It only serves to translate replies, and always stays half open. */
+	/*
+	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
+	 * translate the target's replies, and is never confirmed.
+	 */
 	FLOW_PER_DATAGRAM = 14,
 };
 
@@ -48,9 +52,9 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	/*
-	 * This node has taken the flow over from a peer. The flag is set in the flow's EVENT_OPENED event. It is stored
-	 * in the flow record only if the proxy has :on-idle :reset. There it prevents an idle reset until this node
-	 * sees the connection's first packet; see resets_when_idle() in flow/state.h.
+	 * This node has taken the flow over from a peer. The flag is reported in the flow's EVENT_OPENED event. If the
+	 * proxy resets idle connections (:on-idle :reset), the flag is also stored in the flow record. It then prevents
+	 * that reset until this node has seen a packet of the connection; see resets_when_idle() in flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -58,7 +62,7 @@ enum flow_flag {
 	 * record.
 	 */
 	FLOW_REOPENING = 64,
-	FLOW_TIMED_OUT = 128, /* with FLOW_DELETED: :on-idle :reset has ended the flow */
+	FLOW_TIMED_OUT = 128, /* set with FLOW_DELETED if the connection was reset for being idle (:on-idle :reset) */
 };
 
 /* The FIN and RST flags of a TCP flow. Peers exchange these bits, so their values must not change. */
@@ -71,13 +75,14 @@ enum flow_mode {
 	MODE_DSR = 2,	   /* nothing is translated, and the target answers the client directly */
 
 	/* The remaining values are flags that are ORed with one of the modes above. */
-	MODE_CROSS_FAMILY = 4,	 /* with MODE_FULL_NAT: the client and the target differ in address family */
+	MODE_CROSS_FAMILY = 4,	 /* one of the client and the target uses IPv4, the other IPv6; needs MODE_FULL_NAT */
 	MODE_PROXY_V1 = 8,	 /* the target first receives a PROXY protocol header */
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
 	/*
-	 * The full-NAT flow has this host's own address as its translated source. Unlike a VIP, that address stays on
-	 * this host in a failover. So a peer would not receive the target's replies, and cannot take the flow over.
+	 * Full NAT has replaced the client's address with this host's own address. Unlike a VIP, a host's own address
+	 * does not move in a failover. A peer would therefore not receive the target's replies, and cannot take the
+	 * flow over.
 	 */
 	MODE_HOST_SOURCE = 64,
 	/* SYN proxy: this host completed the client's handshake itself, and connected to a target afterwards. */
@@ -97,8 +102,8 @@ WEIR_ASSERT_SIZE(struct flow_key, 40);
 
 /* How a packet is encapsulated for its target in MODE_DSR, see packet/tunnel.h. All zeros: no tunnel. */
 struct tunnel {
-	__u16 port;  /* the GUE port, in host order; 0: IP in IP */
-	__u8 family; /* the address family of the outer header, and so of the target */
+	__u16 port;  /* the UDP port for Generic UDP Encapsulation (GUE), in host byte order; 0 for IP in IP */
+	__u8 family; /* the address family of the outer IP header, which is also the target's family */
 	/*
 	 * The outer source address, as an index in the map "sources". 0 selects the source address of this host's route
 	 * to the target.
@@ -108,9 +113,10 @@ struct tunnel {
 WEIR_ASSERT_SIZE(struct tunnel, 4);
 
 /*
- * The record of a flow, for both directions. It fills one cache line. An IPv6 address does not fit in a 32-bit address
- * field, so the field holds the XOR of its four words. The full address is in the next cache line (struct
- * flow_addresses). The record's first eight bytes are read and changed as one 64-bit word, see flow/word.h.
+ * The record of a flow, for both directions. It fills one cache line. An IPv6 address does not fit in the 32-bit
+ * address fields, so each field holds the XOR of the address's four 32-bit words. The full address is in the next cache
+ * line (struct flow_addresses). The record's first eight bytes are read and changed as one 64-bit word, see
+ * flow/word.h.
  */
 struct flow {
 	__be32 client;
@@ -125,24 +131,32 @@ struct flow {
 	__be16 port;	/* the target's port */
 	__u16 target;	/* the target's index in the maps "targets" and "target_counters" */
 	__u32 seen;	/* when the last packet passed, updated once a second; in FLOW_SHADOWED, when the peer last reported the flow */
-	/* When the flow began. Sending the PROXY header restarts this time, and so does confirming a TCP flow. */
+	/*
+	 * When the flow began. The field is set to the current time again when the PROXY header is sent, and when a TCP
+	 * flow completes its handshake.
+	 */
 	__u32 created;
 	union {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the ACK number that completes the handshake */
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number that acknowledges the client's FIN */
-		__u32 sequence_offset; /* MODE_SPLICED: the offset that is added to the target's sequence numbers, see mode/splice.h */
-		/* UDP: when the data path last checked that the flow's target is not unhealthy, removed or drained. */
-		__u32 target_checked;
-		__u32 udp_timeout;     /* half-open UDP: the proxy's idle timeout; 0: use the global timeout */
 		/*
-		 * FLOW_SYN_SENT: how many SYN retries remain, and which targets were already tried; see flow/retry.h.
-		 * Not used with MODE_DSR.
+		 * For a SYN-proxied flow (MODE_SPLICED), the offset added to the target's sequence numbers; see
+		 * mode/splice.h.
+		 */
+		__u32 sequence_offset;
+		/* For UDP, when the flow's target was last checked for being unhealthy, removed or drained. */
+		__u32 target_checked;
+		__u32 udp_timeout;     /* for unconfirmed UDP flows, the proxy's idle timeout (0 for the global one) */
+		/*
+		 * In the state FLOW_SYN_SENT, this field records how many more targets the SYN may be sent to, and
+		 * which targets were already tried; see flow/retry.h. Direct server return (MODE_DSR) does not use it.
 		 */
 		__u32 retries;
 	};
 	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
-		__u8 owner;  /* FLOW_SHADOWED: identifies the peer that forwards the flow, as an index in the map "shadow_owners" */
+		/* For a replica of a peer's flow (FLOW_SHADOWED), the peer's index in the map "shadow_owners". */
+		__u8 owner;
 		/*
 		 * The state of the TCP keepalive probes, see flow/probe.h. Confirmed flows use this field, and so do
 		 * flows that an operator has deleted. It is 0 for a half-open flow.
@@ -150,7 +164,11 @@ struct flow {
 		__u8 probes;
 	};
 	union {
-		__u64 client_hop;     /* the key of the next hop to the client in the cache map "client_hops", see output/next_hop.h */
+		/*
+		 * Selects the cached next hop to the client. It is a key in the map "client_hops"; see
+		 * output/next_hop.h.
+		 */
+		__u64 client_hop;
 		struct tunnel tunnel; /* used only with MODE_DSR */
 	};
 	union {
@@ -162,12 +180,15 @@ struct flow {
 		 */
 		__u64 recent_totals;
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
-		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
+		/*
+		 * In FLOW_SYN_RECEIVED, the microseconds from the SYN to the SYN-ACK, or 0 if they were not measured.
+		 */
+		__u32 handshake;
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
 	/*
-	 * With MODE_FULL_NAT, this is the address that replaces the client's address: SOURCE_VIP, or an index in the
-	 * map "sources". It is always SOURCE_VIP with MODE_DSR, and 0 in other modes.
+	 * Selects the address that replaces the client's address in full NAT. The value is SOURCE_VIP for the VIP, or
+	 * else an index in the map "sources". With MODE_DSR, the value is always SOURCE_VIP. In other modes, it is 0.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
@@ -191,18 +212,20 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 
 /*
- * A reply failed the reverse path check: it arrived on an interface that does not lead to the target. MODE_DSR sets
- * this bit on every new flow, because replies bypass this host in that mode.
+ * The target may have answered, but this host has no proof. The bit is set if a reply arrives on an interface that does
+ * not lead to the target (a failed reverse path check). It is also set on every new MODE_DSR flow, whose replies bypass
+ * this host.
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * The client also has a direct connection to the target, which bypasses the VIP and has the same client port as this
- * flow. The target has sent a packet of that direct connection. See flow/direct.h.
+ * The client has a second connection from the same client port, made directly to the target's own address instead of
+ * the VIP. The target has sent a packet on that second connection. See flow/direct.h.
  */
 #define ANSWERED_DIRECT 2
 /*
- * Full NAT: the client has sent an RST during the handshake. The first such RST does not remove the flow, because it
- * may be meant for an old connection that the target still has on the translated source port. See mode/full_nat.h.
+ * The client of a full-NAT flow has sent an RST during the handshake. The target may still have an old connection on
+ * the flow's NAT source port, and the RST may be meant for that old connection. So the client's first RST only sets
+ * this bit, and does not remove the flow. See mode/full_nat.h.
  */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
@@ -215,7 +238,10 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	/* Always 0. A record has its state at this offset, so lookups see this cache line as free (FLOW_NONE). */
+	/*
+	 * Always 0. In struct flow, these bytes include the state. A lookup that reads this cache line as a flow record
+	 * therefore finds the state FLOW_NONE, and skips it.
+	 */
 	__u64 none;
 	__be32 client[4];
 	__be32 vip[4];
@@ -242,8 +268,8 @@ struct flow_bucket {
 	struct bpf_spin_lock lock;
 	struct flow flows[FLOW_WAYS];
 	/*
-	 * Pads the bucket from 32 to 33 cache lines. With 32, the tags of all buckets would be a multiple of 2 KiB
-	 * apart, and would compete for the same few sets of the CPU cache.
+	 * Pads the bucket from 32 to 33 cache lines. Without the padding, all buckets would start a multiple of 2 KiB
+	 * apart. Their "tag" arrays would then compete for the same few sets of the CPU cache.
 	 */
 	__u64 pad[8];
 };
@@ -256,7 +282,7 @@ struct flow_totals {
 };
 WEIR_ASSERT_SIZE(struct flow_totals, 32);
 
-/* A TCP connection from a client to a target's own address, see flow/direct.h. */
+/* A TCP connection that a client has made to a target's own address instead of a VIP; see flow/direct.h. */
 struct direct_connection {
 	__u32 seen;
 	__u32 syn_acknowledgment; /* the ACK number that acknowledges the client's SYN */
@@ -275,13 +301,13 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * An address of this host in the VIP's address family. It is set only if the target has the other family. The
-	 * check's packets are then converted between IPv4 and IPv6, with this address as their source.
+	 * Set only if the VIP is IPv4 and the target is IPv6, or vice versa. The health check's packets are then
+	 * converted to the VIP's address family, and get this address of the local host as their source.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;
 	__u32 family; /* the VIP's address family */
-	/* The data path writes the remaining fields. */
+	/* User space writes the fields above, and the BPF programs write the fields below. */
 	__be32 source[4]; /* the source address of the check's socket */
 	__be32 sequence;  /* the sequence number of the check's SYN */
 	__u16 has_begun;  /* the SYN has been sent */

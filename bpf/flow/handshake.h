@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Tracks the sequence numbers and timing of handshakes and FINs, for modes that see both directions of a flow. */
+/*
+ * Records the sequence numbers of TCP handshakes and FINs, and measures how long handshakes take. This needs a
+ * forwarding mode in which both directions of a flow pass through this host.
+ */
 #ifndef WEIR_FLOW_HANDSHAKE_H
 #define WEIR_FLOW_HANDSHAKE_H
 
 #include "flow/record.h"
 
-/* Returns a nonzero time in microseconds. Handshakes are timed with this clock, because jiffies are too coarse. */
+/* Returns the time in microseconds, never 0. Handshakes are timed with this clock, as jiffies are too coarse. */
 static __always_inline __u32 microseconds(void)
 {
 	return (__u32)(bpf_ktime_get_ns() / 1000) | 1;

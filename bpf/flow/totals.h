@@ -38,14 +38,17 @@ static __always_inline struct flow_totals *totals_reserve(__u32 id)
 
 	if (known)
 		return known;
-	bpf_map_update_elem(&totals, &id, &zero, BPF_NOEXIST); /* another CPU may create it first */
+	bpf_map_update_elem(&totals, &id, &zero, BPF_NOEXIST); /* fails harmlessly if another CPU was first */
 	known = bpf_map_lookup_elem(&totals, &id);
 	if (!known)
 		count_reason(REASON_NO_MEMORY);
 	return known;
 }
 
-/* Moves the counts from a flow's record to the map "totals", and also adds more_bytes to the map's byte count. */
+/*
+ * Moves a flow's packet and byte counts from its record to the map "totals". Also adds more_bytes to the flow's byte
+ * count for the given direction.
+ */
 __noinline int totals_flush(__u32 id, enum direction direction, __u32 more_bytes)
 {
 	struct flow *flow = flow_at(id);

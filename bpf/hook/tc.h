@@ -90,8 +90,8 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 }
 
 /*
- * Makes room for a tunnel's headers. The ENCAP flags tell the kernel how to segment an encapsulated GSO packet.
- * FIXED_GSO keeps the original segment size.
+ * Makes room for a tunnel's headers. The BPF_F_ADJ_ROOM_ENCAP_* flags tell the kernel how to segment an encapsulated
+ * GSO packet. BPF_F_ADJ_ROOM_FIXED_GSO keeps the original segment size.
  */
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel)
 {
@@ -147,11 +147,14 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	/* Most packets can be redirected straight to their next hop. Skip the call of obstacle_of() for those. */
+	/*
+	 * obstacle_of() finds out why a packet cannot be redirected straight to its next hop. Most packets can be, so
+	 * call it only after these cheaper tests.
+	 */
 	if (is_fragment(packet) || hop_obstacle(packet, &scratch->rewrite.hop))
 		obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;
-	if (obstacle == REASON_FRAGMENTED) /* the fragments are counted instead of the packet */
+	if (obstacle == REASON_FRAGMENTED) /* do not count the packet here; its fragments will be counted */
 		return STEP_FRAGMENT;
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY && !is_drop(obstacle) && !prepare_other_family(context, packet))
 		return refuse(scratch, REASON_UNTRANSLATABLE);
@@ -184,7 +187,7 @@ static __always_inline void tc_begin(hook_context *context, struct packet *packe
 		bpf_skb_pull_data(context, min_u32(context->len, HEADERS));
 	*packet = (struct packet){
 		.interface = context->ifindex,
-		/* Set PACKET_VLAN even if the tag was stripped: the packet still belongs to a VLAN device. */
+		/* A packet whose tag the NIC has stripped still belongs to a VLAN, so set PACKET_VLAN. */
 		.flags = (context->vlan_present ? PACKET_VLAN : 0) | (context->gso_size ? PACKET_GSO : 0),
 		.gso_size = context->gso_size,
 		.egress = egress,
@@ -200,7 +203,10 @@ static __always_inline bool may_be_direct(const struct scratch *scratch)
 	       port_bits(packet->key.destination_port) & PORT_TARGET_TCP;
 }
 
-/* Returns the verdict for a refused packet: it is dropped, or passed unchanged to the next program and the kernel. */
+/*
+ * Returns the TC verdict for a packet that Weir does not forward. The packet is either dropped, or passed unchanged to
+ * the next TC program and the kernel.
+ */
 static __always_inline int tc_refuse(hook_context *context, struct scratch *scratch)
 {
 	if (is_drop(scratch->reason))

@@ -87,7 +87,7 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 	return check;
 }
 
-/* Does nothing at XDP, because only socket buffers have a checksum of the whole packet. */
+/* At TC, this function updates skb->csum. XDP has no such checksum of the whole packet, so it does nothing here. */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta)
 {
 	(void)context;
@@ -99,7 +99,10 @@ static __always_inline bool hook_make_room(hook_context *context, struct tunnel 
 	return !bpf_xdp_adjust_head(context, -(int)tunnel_overhead(tunnel));
 }
 
-/* XDP handles neither IP options nor fragments, so the length changes only by the IPv6/IPv4 header size difference. */
+/*
+ * Resizes the packet for a translation between IPv4 and IPv6. Weir's XDP program forwards no packets with IP options
+ * and no fragments, so the length changes only by the difference between the two basic header sizes.
+ */
 static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
 						   __u32 extension_bytes)
 {

@@ -61,8 +61,8 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow has a random source port or sequence offset. If so, is_same_connection() can distinguish the flow
- * from other connections that use the same client port.
+ * Whether the flow has a NAT source port or a SYN proxy's sequence number offset. Both are random, so
+ * is_same_connection() can use them to tell the flow apart from other connections from the same client port.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
@@ -70,8 +70,8 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 }
 
 /*
- * The longest expected delay of a flow report from an overloaded peer. A report states the flow's age when it was sent,
- * so a delay makes the replica appear younger than the connection really is.
+ * The longest time that an overloaded peer's report about a flow is expected to be delayed. A report contains the
+ * flow's age at the time of sending, so a delayed report makes the connection appear younger than it is.
  */
 #define MAX_REPORT_DELAY_SECONDS 5
 

@@ -16,8 +16,8 @@
 #define COMBINED_MAX_BYTES 1280
 
 /*
- * Sets the addresses of the new IP header to those of the client's packet. This undoes the swap of source and
- * destination by answer_ip_header(), which is meant for replies.
+ * Copies the source and destination of the client's packet into the IP header that is being built. This is needed
+ * because answer_ip_header() builds the header of a reply, with the two addresses swapped.
  */
 static __always_inline void answer_turn_around(struct answer *answer, const struct packet *packet)
 {
@@ -34,9 +34,9 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 }
 
 /*
- * Returns how many of the packet's payload bytes can share a segment with the PROXY header: either all or none. The
- * result is 0 for a packet with a FIN. Such a packet must wait, because the flow is still half open, and FINs are
- * tracked only on established flows.
+ * Returns how many payload bytes of the client's packet can be sent in the same segment as the PROXY header: either all
+ * or none. A packet with a FIN is never combined with the header. The flow is still half open at this point, and Weir
+ * tracks FINs only on established flows, so it would miss the FIN.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {

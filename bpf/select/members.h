@@ -2,7 +2,8 @@
 /*
  * Checks whether the target of an existing flow may still serve its client. A target takes new connections if it has a
  * slot in the Maglev table of the client's group. Searching that table would be slow, so user space also writes a list
- * of each table's targets ("members") to the map "members". The list's offset is the table's offset divided by 16.
+ * of each table's targets ("members") to the map "members". A list starts at its table's offset divided by 16, rounded
+ * up.
  *
  * A list begins with the numbers of active and draining targets. The active targets follow, and then the draining
  * targets, both sorted by index. If there is space, the list ends with the active targets' weights. A draining target
@@ -14,14 +15,28 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-/* The minimum size of a Maglev table that has a member list. A single target's table, with one slot, has none. */
+/*
+ * A Maglev table with at least this many slots can have a list of its targets in the map "members". A table for a
+ * single target has only one slot, and so has no list.
+ */
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
-/* The most targets that a linear search examines. A group can have more only if its targets come from DNS names. */
+/*
+ * A linear search through a group's targets stops after this many. A configuration cannot list more targets in one
+ * group, but DNS names can resolve to more.
+ */
 #define MEMBERS_SEARCHED 1024
-#define SLOTS_IN_PART 96 /* slots per has_slot_in_part() call; low, as the verifier checks each loop iteration */
-#define PARTS_SEARCHED 86 /* enough parts to cover 8,209 slots; any larger Maglev table has a member list */
+/*
+ * The number of Maglev slots that one call of has_slot_in_part() searches. It is small, because the BPF verifier checks
+ * each loop iteration separately.
+ */
+#define SLOTS_IN_PART 96
+/*
+ * The maximum number of has_slot_in_part() calls for one Maglev table, enough for 8,209 slots. A larger table always
+ * has a sorted list of its targets, which is searched instead.
+ */
+#define PARTS_SEARCHED 86
 
 /* Returns the 16-bit value at this position in the map "members", or -1 if the position is out of range. */
 static __always_inline int member_word(__u32 position)
@@ -143,10 +158,14 @@ enum serving {
 };
 
 /*
- * Whether the target of an existing flow may still serve this packet. "how" selects the condition. If the listener was
- * removed or has no targets, only SERVES_DATAGRAMS is met, so that UDP flows keep their target. If the listener has
- * changed to :per-datagram, no condition is met, because a client that keeps sending would otherwise keep its old flow
- * and target forever.
+ * Whether the target of an existing flow may still serve this packet. "how" selects the condition that the target must
+ * meet. There are two special cases.
+ *
+ * If the listener was removed or has no targets, the result is true only for SERVES_DATAGRAMS. This lets UDP flows keep
+ * their target.
+ *
+ * If the listener now balances each datagram separately (:per-datagram), the result is false. Otherwise a client that
+ * never pauses would keep its old target forever.
  */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of SNI routing (delayed binding) for clients' packets; see bind.h. scratch->entry holds the packet's
- * addresses and ports.
+ * Handles the client's packets in SNI routing, where this host accepts the connection and chooses a target only after
+ * reading the TLS server name; see bind.h. In all functions, scratch->entry holds the packet's addresses and ports.
  */
 #ifndef WEIR_SNI_BIND_CLIENT_H
 #define WEIR_SNI_BIND_CLIENT_H
@@ -22,8 +22,8 @@ __noinline bool is_source_limited(struct scratch *scratch, enum limit_action act
 }
 
 /*
- * Whether the SYN is a late duplicate, because its connection is already in the table of pending connections. This
- * function only reads the table, so it takes no lock.
+ * Whether the SYN is a late duplicate of one whose handshake this host has already completed. If so, the connection is
+ * in the table of pending SNI connections (struct hello). This function only reads that table, so it takes no lock.
  */
 __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 {
@@ -38,9 +38,9 @@ __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 }
 
 /*
- * Sets FLOW_REOPENING on an existing flow that has the SYN's addresses and ports. The SYN may be forged, so it must not
- * end the flow. While the flag is set, the SNI program inspects the flow's packets. A valid SYN cookie then opens the
- * new connection. Other traffic shows that the old connection is still in use.
+ * Handles a SYN that has the addresses and ports of an existing flow. The SYN may be forged, so the flow is not ended,
+ * but only marked with FLOW_REOPENING. The SNI program inspects all packets of a marked flow. A packet with a valid SYN
+ * cookie opens the new connection. Any other packet shows that the old connection is still in use.
  */
 static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
@@ -129,9 +129,10 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment that has the addresses and ports of the pending connection "hello", but the wrong sequence
- * numbers. Before the target answers the SYN, all such segments are dropped. While the buffered bytes are sent to the
- * target, only an RST is dropped, because it would end the new flow. After that, nothing is dropped.
+ * Whether to drop a segment that has the addresses and ports of the connection in "hello", but the wrong sequence
+ * numbers. The result depends on how far the connection has progressed. Until the target answers the SYN, the segment
+ * is dropped. While the client's buffered bytes are being sent to the target, only an RST is dropped, because it would
+ * end the new flow. After that, nothing is dropped.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -143,15 +144,16 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the first segment of a new connection */
 	/*
-	 * The segment is probably a later one of a new connection, and has overtaken the first segment. It is not
-	 * buffered, because it is easier to forge than a first segment.
+	 * The segment probably belongs to a new connection, but has arrived before that connection's first segment. It
+	 * is dropped rather than buffered, because an attacker can forge a later segment more easily than the first.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
 
 /*
- * Whether the target may have closed its socket for this flow. The client may then reuse the port for a new connection.
- * If the segments of that connection followed the old flow, the target would answer them with an RST.
+ * Whether the target may have closed its socket for this flow. If so, the client may reuse its port for a new
+ * connection. The new connection's segments must not be forwarded as part of the old flow, because the target would
+ * answer them with an RST.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
@@ -172,16 +174,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that the SYN cookie is valid, so the segment normally opens a new connection. But an
-	 * existing flow that began with a SYN cookie can have segments with a valid cookie too. These open a new
-	 * connection only if another SYN has arrived since (FLOW_REOPENING).
+	 * An offset of 0 means that the segment carries a valid SYN cookie, so it normally opens a new connection.
+	 * However, the segment may instead belong to an existing flow that began with the same cookie. If there is an
+	 * existing SYN-proxied flow, open a new connection only if the client has sent a new SYN (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * A segment without a valid SYN cookie shows that the old connection is still in use. So clear FLOW_REOPENING,
-	 * which a SYN on the same ports has set. Keep the flag if the old connection is closing: its last segments may
-	 * arrive after the new connection's SYN.
+	 * FLOW_REOPENING means that a new SYN has arrived on this flow's ports. This segment has no valid SYN cookie,
+	 * so it belongs to the old connection. That connection is evidently still in use, so clear the flag. Keep the
+	 * flag if the old connection is closing, because its last segments may arrive after the new SYN.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -210,8 +212,9 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 								BIND_OPEN_HELLO;
 	if (!hello && was_evicted(binding->hash, &binding->in)) {
 		/*
-		 * The pending connection was evicted, so it is reset. Also remove its half-open flow, if any. That flow
-		 * would time out, and the timeout would count as a failure of the target.
+		 * The connection's state (struct hello) was evicted from its table, so reset the connection. Also
+		 * remove its half-open flow, if any. Otherwise the flow would time out, and the target would be blamed
+		 * for a failure.
 		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return bind_reset(binding, REASON_CONNECTION_UNKNOWN);
@@ -260,9 +263,9 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the retransmission timer unless it is running. The timer is a packet that circulates through a veth
-	 * pair (see tick.h). It starts as a copy of the current packet, and is later rewritten into other segments.
-	 * That rewrite requires a packet without IP options.
+	 * Start the retransmission timer unless it is already running. The timer is implemented as a copy of the
+	 * current packet that circulates through a veth pair (see tick.h). The copy is later rewritten into other
+	 * segments, which works only without IP options. So a packet with IP options cannot start the timer.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -282,9 +285,9 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Makes the entry's half-open flow time out now. Each retransmission has restarted the flow's timeout, which would
- * otherwise delay a drain of the target. The flow is not removed here, because the expiry timer must find it to report
- * the failure.
+ * Makes the entry's half-open flow time out now. Each retransmission to the target has restarted the flow's timeout, so
+ * the flow would otherwise linger and delay a drain of the target. The flow stays in the table, because the expiry
+ * timer must find it there to report the failed handshake.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {
@@ -381,7 +384,7 @@ __noinline enum bind_step connect_target(hook_context *context, struct scratch *
 		.sequence = hello->first - 1,
 		.flags = TCP_SYN,
 		.window = min_u32(hello->window << (scale == NO_SCALE ? 0 : scale), 0xffff),
-		/* client_mss is 0 if an older version accepted this connection before an upgrade. */
+		/* client_mss is 0 if a Weir version without this field accepted the connection. */
 		.mss = hello->client_mss ?: cookie_mss(hello->cookie),
 		.scale = scale,
 		.sack = cookie_sack(hello->cookie),

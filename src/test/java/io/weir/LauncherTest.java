@@ -58,7 +58,7 @@ class LauncherTest {
                 "Cli?est",
                 ""
             })
-    void test_names_and_patterns_are_accepted(String names) throws Exception {
+    void the_test_command_accepts_class_names_and_wildcard_patterns(String names) throws Exception {
         Ended ended = run(List.of(
                 "bash",
                 "-c",
@@ -183,7 +183,7 @@ class LauncherTest {
     }
 
     @Test
-    void files_are_assigned_to_linters_by_name_or_first_line(@TempDir Path tree) throws Exception {
+    void lint_chooses_a_linter_by_file_extension_or_shebang_line(@TempDir Path tree) throws Exception {
         assertThat(lint(tree, "").output().lines())
                 .containsExactly("shellcheck --external-sources tool a.sh", "biome lint --error-on-warnings page.js");
     }
@@ -217,7 +217,10 @@ class LauncherTest {
         return run(List.of("bash", "-c", script, "bash", tree.toString(), replacement));
     }
 
-    /** Applies a change to a small source tree, then runs the launcher's check of that tree. */
+    /**
+     * Creates a small source tree, runs the shell command {@code change} on it, and runs the launcher's ownership
+     * check.
+     */
     private static Ended checkTree(Path tree, String change) throws Exception {
         String script = """
                 set -euo pipefail

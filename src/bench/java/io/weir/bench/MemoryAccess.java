@@ -12,9 +12,9 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 
 /**
- * The time of one read from main memory whose address depends on the previous read. No lookup in a large table can be
- * faster on this machine. If a performance goal cannot be compared with a competitor or an earlier release, it is
- * stated as a multiple of this time.
+ * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster on
+ * this machine. Some performance goals have no competitor or earlier release to compare with, so they are stated as
+ * multiples of this latency.
  *
  * @param hugePages false if the kernel gave no huge pages. The measured time then includes page table walks, which can
  *     double it in a virtual machine. Goals based on that time are too easy to meet
@@ -23,12 +23,12 @@ record MemoryAccess(double nanos, boolean hugePages) {
 
     private static final int LINE_BYTES = 64;
 
-    /** 256 MB, which is far more than the caches hold. */
+    /** The number of cache lines in the test buffer. They make up 256 MB, far more than the CPU caches hold. */
     private static final int LINES = 1 << 22;
 
     private static final int HUGE_PAGE_BYTES = 2 << 20;
 
-    /** Moves a range into huge pages at once, whatever the host's setting for them is. It exists since Linux 6.1. */
+    /** The madvise(2) request that converts memory to huge pages at once, even if they are turned off (Linux 6.1+). */
     private static final int MADV_COLLAPSE = 25;
 
     private static final NativeFunction MADVISE =
@@ -55,7 +55,7 @@ record MemoryAccess(double nanos, boolean hugePages) {
             ThreadMXBean threads = ManagementFactory.getThreadMXBean();
             long at = 0;
             for (int round = 0; round < ROUNDS; round++) {
-                // Measure CPU time, not elapsed time. Other load would inflate the result and so loosen the goals.
+                // Measure CPU time. Other processes would inflate the elapsed time, and so relax the goals based on it.
                 long start = threads.getCurrentThreadCpuTime();
                 at = follow(memory, at);
                 nanos[round] = (double) (threads.getCurrentThreadCpuTime() - start) / READS;
@@ -73,7 +73,7 @@ record MemoryAccess(double nanos, boolean hugePages) {
         return at;
     }
 
-    /** Creates the goal that {@code measuredNanos} must not exceed the time of {@code accesses} memory accesses. */
+    /** Creates a performance goal: {@code measuredNanos} must not exceed {@code accesses} times the memory latency. */
     Goal atMost(String what, double measuredNanos, double accesses) {
         String access = Numbers.text(nanos) + (hugePages ? " ns" : " ns, without huge pages");
         return Goal.atMost(what + " / memory access (" + access + ")", measuredNanos / nanos, accesses);

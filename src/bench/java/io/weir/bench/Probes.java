@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Measures health checks of 2,000 targets per second on one CPU, in a JVM with Weir's production options. */
+/** Measures the cost of checking the health of 2,000 targets once a second, on one CPU with Weir's JVM options. */
 final class Probes implements Part {
 
     private static final int TARGETS = 2_000;

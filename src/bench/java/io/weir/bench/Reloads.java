@@ -13,7 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The time limit per changed weight, as a multiple of the time of one memory access. */
+    /** The performance goal for a reload. Each changed weight may take as long as this many reads from main memory. */
     private static final int WEIGHT_ACCESSES = 3_100;
 
     private int seed;
@@ -58,7 +58,7 @@ final class Reloads implements Part {
         double[] whole = new double[rounds];
         double[] idle = new double[rounds];
         for (int round = -WARM; round < rounds; round++) {
-            int at = Math.max(0, round); // warm-up results go to index 0, and are overwritten by round 0
+            int at = Math.max(0, round); // warm-up rounds are negative; round 0 overwrites their results
             weir.write(LargeConfig.pairs(++seed));
             long spent = weir.spentNanos();
             node[at] = seconds(() -> require(changes(calls), CHANGES));

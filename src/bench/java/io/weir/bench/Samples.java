@@ -25,8 +25,8 @@ record Samples(double... values) {
     }
 
     /**
-     * Returns the samples between which the true median lies with a confidence of 95 %, whatever their distribution.
-     * With fewer than six samples the confidence is lower, and all of them are returned.
+     * Returns the middle samples, whose range is a distribution-free 95 % confidence interval for the median. With
+     * fewer than six samples, 95 % cannot be reached, and all samples are returned.
      */
     Samples confidenceIntervalOfMedian() {
         // The number of samples below the true median has a binomial distribution.
@@ -51,7 +51,10 @@ record Samples(double... values) {
         return sorted()[values.length - 1];
     }
 
-    /** Combines two series round by round. Samples of the same round share their noise, so much of it cancels out. */
+    /**
+     * Applies {@code operation} to each pair of samples from the same round of two series. Both samples of a pair were
+     * exposed to the same background load, so much of the noise cancels out.
+     */
     Samples with(Samples other, DoubleBinaryOperator operation) {
         double[] result = new double[Math.min(values.length, other.values.length)];
         for (int i = 0; i < result.length; i++) {
@@ -60,7 +63,7 @@ record Samples(double... values) {
         return new Samples(result);
     }
 
-    /** Divides each sample by the other series' sample of the same round, and returns the median of these ratios. */
+    /** Returns the median ratio of this series to {@code other}. Each ratio compares two samples of the same round. */
     double ratioTo(Samples other) {
         return with(other, (mine, theirs) -> mine / theirs).median();
     }

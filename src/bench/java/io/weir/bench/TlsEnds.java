@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The TLS client and server of {@code src/bench/c}. They do nothing but handshakes, so that the load balancer's share
- * of the work is measurable.
+ * Runs the benchmark's TLS client and server, which are C programs in {@code src/bench/c}. They do minimal work besides
+ * handshakes, so that the load balancer's cost stands out.
  */
 final class TlsEnds {
 

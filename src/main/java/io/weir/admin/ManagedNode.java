@@ -80,7 +80,7 @@ public record ManagedNode(
         return operations.status().settings().orElse(Settings.DEFAULT);
     }
 
-    /** Finds a proxy, or throws. Call this before parsing the request body, so an unknown proxy is reported first. */
+    /** Finds a proxy, or throws. Call this before parsing the request body, so that a wrong name is the first error. */
     public ProxyStatus proxy(String name) {
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
@@ -127,7 +127,7 @@ public record ManagedNode(
         Outcome sent(Object tree, boolean dry);
     }
 
-    /** Provides a node's configuration revisions, and compares its running configuration with its peers and file. */
+    /** Gives access to a node's configuration history, and compares its configuration with its peers' and its file. */
     public interface Configurations {
 
         /** The node's history of configuration revisions; empty unless {@code :revisions} is enabled. */

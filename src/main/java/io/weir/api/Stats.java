@@ -38,7 +38,7 @@ public interface Stats {
             long totalBytesReverse) {}
 
     /**
-     * The traffic of each target since it was added to the data path. A counter that decreases was reset.
+     * The traffic of each target since it was added to the data path. If a counter decreases, it has been reset.
      *
      * @param targets the traffic over all proxies, including removed targets
      * @param opened the number of new connections by proxy and target; zero counts are omitted
@@ -99,8 +99,8 @@ public interface Stats {
     List<Verdict> verdicts();
 
     /**
-     * The number of TLS ClientHellos with each outcome, by the name of the proxy. A counter that decreases was reset.
-     * The default implementation returns an empty map.
+     * Counts TLS ClientHello messages by proxy name and by outcome. If a counter decreases, it has been reset. The
+     * default implementation returns an empty map.
      */
     default Map<String, Map<HelloOutcome, Long>> hellos() {
         return Map.of();

@@ -38,8 +38,8 @@ public final class Failures {
     }
 
     /**
-     * Chooses the exit code. Temporary failures never get {@link ExitCode#USAGE}, because systemd does not restart the
-     * service after that code.
+     * Chooses the exit code. systemd does not restart the service after {@link ExitCode#USAGE}, so that code is never
+     * used for a temporary failure.
      */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {

@@ -20,13 +20,13 @@ public final class RefusedException extends RuntimeException {
         UNKNOWN_ROUTE,
         UNKNOWN_INTERFACE,
         UNKNOWN_TARGET,
-        /** The command is not possible in the current state, or was already carried out. */
+        /** The command cannot run in the node's current state, or has already been carried out. */
         NOT_NOW,
         DUPLICATE_NAME,
         DUPLICATE_ROUTE,
         /** Two proxies would match the same packets. */
         LISTENER_CONFLICT,
-        /** A group has invalid weights or targets, by the same rules as in a configuration file. */
+        /** A target group has weights or targets that a configuration file would not allow. */
         INVALID_GROUP,
         /** No client could ever match the route. */
         INVALID_ROUTE,

@@ -4,7 +4,7 @@ package io.weir.flow;
 /**
  * The FINs and RSTs seen on a TCP connection.
  *
- * @param bits a combination of this class's constants. Frames and {@code enum flow_flag} use the same values
+ * @param bits a combination of this class's constants. Replication messages and the BPF code use the same values
  */
 public record CloseFlags(int bits) {
 

@@ -2,8 +2,8 @@
 package io.weir.flow;
 
 /**
- * Classifies flows by the forwarding feature that a node must support to take them over. The constants are in the order
- * of their introduction, so a version of Weir that supports one kind supports all earlier kinds.
+ * Classifies flows by the feature that a node must support to take them over. The constants are ordered from the oldest
+ * feature to the newest, so a Weir version that supports one kind also supports all kinds before it.
  */
 public enum FlowKind {
     PLAIN,

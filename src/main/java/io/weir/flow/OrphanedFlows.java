@@ -68,7 +68,7 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                claim(other, survivors); // the dead node had a share of this absent node's flows; redistribute it
+                claim(other, survivors); // the dead node was to take some flows of "other"; divide them again
             }
         });
     }
@@ -105,7 +105,7 @@ final class OrphanedFlows {
         claim(owner, _ -> true);
         absentees.put(owner, new Absentee(true, absentee.tries() - 1, now + ABSENCE_NANOS));
         if (absentee.tries() == 1) {
-            shadows.forget(owner); // give up: the flow table was full at every attempt
+            shadows.forget(owner); // the flow table was full at every attempt, so discard the replicas
         }
     }
 
@@ -132,7 +132,7 @@ final class OrphanedFlows {
      * messages are needed (rendezvous hashing, Thaler and Ravishankar 1998). This node is always a candidate.
      */
     private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
-        // All nodes must compute the same hash, so use no secret key. Omit the target, as nodes may disagree on it.
+        // Every node must get the same hash, so it omits the secret key and the target, which may differ by node.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
         return heirs.stream().noneMatch(other -> {

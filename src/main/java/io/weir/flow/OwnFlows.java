@@ -27,8 +27,8 @@ public interface OwnFlows {
 
     /**
      * Returns the id of the flow table. The id changes when the table is recreated, as after a reboot, but not when
-     * only the process restarts. If this node stops reporting a flow, its peers check the id. With the same id, the
-     * flow has ended. With a new id, the flow was lost with the old table.
+     * only the process restarts. Peers use the id to find out why this node no longer reports a flow. If the id is
+     * unchanged, the flow has ended. If the id is new, the flow was lost together with the old table.
      */
     long table();
 

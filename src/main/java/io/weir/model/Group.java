@@ -11,7 +11,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** The largest group in which users may mean the weights as percentages. Weir treats all weights as relative. */
+    /** In groups up to this size, users may have written the weights as percentages, although weights are relative. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -21,7 +21,7 @@ public record Group(List<Target> targets) {
         }
     }
 
-    /** Creates a group with options for some targets, which are stored with the list (see {@link AnnotatedList}). */
+    /** Creates a group with per-target options. The options are attached to the list as an {@link AnnotatedList}. */
     public Group(List<Target> targets, Map<Destination, TargetOptions> options) {
         this(AnnotatedList.of(targets, withoutDefaults(options), Map.of()));
     }
@@ -43,12 +43,12 @@ public record Group(List<Target> targets) {
                 : options().getOrDefault(target.destination(), TargetOptions.NONE);
     }
 
-    /** Returns the optional targets, whose host names need not resolve for a start or a reload to succeed. */
+    /** Returns the optional targets. A start or reload succeeds even if their host names do not resolve. */
     public Set<Destination> optional() {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /** Returns a copy with these targets marked optional. Only this group's targets with a host name can be marked. */
+    /** Returns a copy in which these targets are {@link #optional}. Only members with a host name are marked. */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)

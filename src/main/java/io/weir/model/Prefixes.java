@@ -29,12 +29,11 @@ public final class Prefixes {
         return new Prefixes(all, Optional.empty(), checksum(all), true);
     }
 
-    /** Creates a list from the prefixes that were read from a file. */
     public static Prefixes of(List<Cidr> all, Path file) {
         return new Prefixes(all, Optional.of(file), checksum(all), true);
     }
 
-    /** Creates a placeholder with only a file's path and checksum. The node later fills in its loaded copy. */
+    /** Creates a placeholder that has a file's path and checksum, but no prefixes. The node supplies those later. */
     public static Prefixes unread(Path file, long checksum) {
         return new Prefixes(List.of(), Optional.of(file), checksum, false);
     }

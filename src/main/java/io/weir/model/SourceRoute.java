@@ -14,7 +14,7 @@ public record SourceRoute(Source source, Group group, boolean sessionPersistence
 
         record Prefix(Cidr cidr) implements Source {
 
-            /** Written by hand because the record's generated method is slow until the JIT compiler optimizes it. */
+            /** Overrides the record's generated equals, which is slow until the JIT compiler has optimized it. */
             @Override
             public boolean equals(Object other) {
                 return this == other || other instanceof Prefix prefix && cidr.equals(prefix.cidr);

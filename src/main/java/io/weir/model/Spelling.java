@@ -30,9 +30,9 @@ public final class Spelling {
     private Spelling() {}
 
     /**
-     * Returns the candidate that is most similar to a word. Words are first compared by their hyphen-separated parts: a
-     * candidate is preferred if it contains the word as a part, or has the same parts in any order. Ties are broken by
-     * edit distance, then by position.
+     * Returns the candidate that is most similar to {@code word}. A candidate is preferred if one of its
+     * hyphen-separated parts equals the word, or if it has the same parts as the word in any order. Among equally good
+     * candidates, the smallest edit distance wins, and then the first in the list.
      */
     public static String nearest(String word, Collection<String> candidates) {
         String compared = word.substring(0, Math.min(word.length(), MAX_COMPARED));

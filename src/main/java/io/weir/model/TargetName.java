@@ -4,8 +4,8 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * A name by which an operator selects targets, as an alternative to address:port. It is a bare IP address, a host name
- * with or without a port, or a target's configured name.
+ * A way for an operator to select targets without giving address:port. It is an IP address without a port, a host name
+ * with or without a port, or the name that the configuration gives to a target.
  */
 public record TargetName(String text) {
     /** Parses a name, and normalizes an IP address. Returns empty for an address with a port, and for invalid text. */

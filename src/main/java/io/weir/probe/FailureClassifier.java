@@ -47,8 +47,8 @@ final class FailureClassifier {
     }
 
     /**
-     * Turns a failure into NETWORK_UNREACHABLE if this host has no route to the destination. The socket error alone
-     * cannot show this, because a link without carrier gives the same timeout as a dead target.
+     * Changes a failed check's error to NETWORK_UNREACHABLE if this host has no route to the destination. This needs a
+     * separate test, because a local link without carrier causes the same socket timeout as a dead target.
      */
     static CheckResult blame(CheckResult.Failed failed, InetSocketAddress destination) {
         if (failed.error() == CheckError.CONNECTION_REFUSED) {

@@ -10,9 +10,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The recent addresses of a name in one address family. Some DNS servers return only a subset in each answer, so an
- * address stays in use until it is missing from two consecutive answers. It is then remembered as a former address. An
- * answer that contains none of the addresses in use replaces all of them at once.
+ * The IPv4 or IPv6 addresses that a host name has recently resolved to. Some DNS servers return only a subset in each
+ * answer, so an address stays in use until it is missing from two consecutive answers. It is then remembered as a
+ * former address. An answer that contains none of the addresses in use replaces all of them at once.
  *
  * @param missed for each address, the number of consecutive answers that lacked it
  * @param used the addresses in use, sorted

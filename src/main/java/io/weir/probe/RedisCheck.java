@@ -24,7 +24,7 @@ record RedisCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         Optional<CheckOptions.Role> wanted = probe.check().options().role();
-        // Always send PING, because Redis answers ROLE even while it is loading its data or is a stale replica.
+        // ROLE alone is not enough: unlike PING, it succeeds while Redis is loading its data or is a stale replica.
         SendExpect dialogue = connection.dialogue(probe).send("PING\r\n");
         String word = require(dialogue, "+PONG", "-NOAUTH", "-NOPERM");
         if (wanted.isEmpty()) {

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs a thread that starts each task of a {@link Schedule} when it is due. The class that owns a runner also uses the
- * runner's lock for its own state. Tests skip {@link #start}, and call {@link #runOnce} after advancing the clock.
+ * Runs a thread that starts each task of a {@link Schedule} when it is due. The runner's lock also guards the state of
+ * the class that uses the runner. Tests do not call {@link #start}; they advance the clock and call {@link #runOnce}.
  */
 final class ScheduleRunner<K> implements AutoCloseable {
 

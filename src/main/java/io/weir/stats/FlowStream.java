@@ -25,7 +25,7 @@ public final class FlowStream implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FlowStream.class);
     private static final long PAUSE_NANOS = 5_000_000L;
 
-    /** The pause between two polls when an observer needs the events soon. */
+    /** The polling interval if there is an {@link Observer}, which must get each event quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
     private static final int BATCH = 4096;
@@ -45,7 +45,7 @@ public final class FlowStream implements AutoCloseable {
     /** Receives every event, in order, on the reader's thread. Must not block. */
     public interface Observer {
 
-        /** Handles one event. {@code raw} is the data path's original, with the timestamp and forwarding mode. */
+        /** Handles one event. {@code raw} is the same event as the data path wrote it, with its time and mode. */
         void seen(FlowEvent event, RawEvent raw);
 
         /** Called when a connection sees a FIN or an RST. Only observers get these events; subscribers do not. */
@@ -107,7 +107,7 @@ public final class FlowStream implements AutoCloseable {
     }
 
     private int readBatch() {
-        // Event times are monotonic. Convert them with a fresh offset, because the wall clock may have been set.
+        // Events carry a monotonic time. Read both clocks for every batch, in case the wall clock has been changed.
         Instant now = Instant.now();
         long nanos = System.nanoTime();
         return source.read(event -> dispatch(event, now.plusNanos(event.nanos() - nanos)), BATCH);
@@ -162,7 +162,7 @@ public final class FlowStream implements AutoCloseable {
     public void close() {
         closed = true;
         LockSupport.unpark(thread);
-        if (Interrupts.await(thread::join)) { // otherwise the reader thread may still be using the event source
+        if (Interrupts.await(thread::join)) { // close the source only if the reader thread has stopped using it
             source.close();
         }
     }

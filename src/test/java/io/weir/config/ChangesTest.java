@@ -118,7 +118,7 @@ class ChangesTest {
     }
 
     @Test
-    void equal_configurations_have_no_changes_and_differences_are_symmetric() {
+    void a_diff_is_empty_for_equal_configurations_and_lists_the_same_keys_in_both_directions() {
         Seed.times(100, random -> {
             Desired one = new RandomConfig(random.nextLong()).desired();
             Desired other = new RandomConfig(random.nextLong()).desired();

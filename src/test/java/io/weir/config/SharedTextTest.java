@@ -62,7 +62,7 @@ class SharedTextTest {
             :port 25}}]                | :port 25}} {:name "dns" :listen {:port 53} :default-target "10.0.0.7:53"}]
             :udp-timeout-sec 40        | :udp-timeout-sec 50
             """)
-    void a_change_patches_the_text_and_keeps_its_comments(String old, String replacement) {
+    void changing_the_configuration_edits_its_text_in_place_and_keeps_the_comments(String old, String replacement) {
         String wanted = shared.replace(old, replacement);
         Desired after = read(wanted);
 

@@ -33,7 +33,10 @@ final class AdvertGaps {
         }
     }
 
-    /** Parses a tcpdump line. Returns the gap since the previous advert, or empty if there is no such gap. */
+    /**
+     * Parses a tcpdump line. If it is a VRRP advert, returns the time since the same sender's previous advert. Returns
+     * empty for other lines, and if there was no previous advert within {@link #ABSENCE}.
+     */
     Optional<Gap> take(String line) {
         Matcher advert = ADVERT.matcher(line);
         if (!advert.matches()) {

@@ -119,7 +119,7 @@ abstract class CrowdedDashboardCases {
         browser.hasten(SPEEDUP);
         browser.look(1440, 900, false);
         openPage();
-        // Wait in steps, because the total time depends on this machine's rendering speed.
+        // Wait for the graphs in three steps, each with its own timeout, because a slow machine renders slowly.
         for (int length = 100; length <= 300; length += 100) {
             browser.await(
                     "its graphs grow", "document.querySelector('.tile .line').getAttribute('d').length > " + length);

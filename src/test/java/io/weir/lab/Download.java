@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** An HTTP download whose speed the test controls. Data beyond the allowed amount waits in the sockets. */
+/** An HTTP download that reads only as many bytes as the test allows. The rest waits in the socket buffers. */
 final class Download {
 
     private final SocketChannel channel;
@@ -60,7 +60,7 @@ final class Download {
         });
     }
 
-    /** The server that sends the file. */
+    /** Returns the name of the backend that serves this download, from the X-Server header. */
     String server() {
         return headers.toString()
                 .lines()
@@ -74,7 +74,7 @@ final class Download {
         return reader.isAlive();
     }
 
-    /** Downloads the rest and compares the file. */
+    /** Downloads the rest of the file, and checks that its size and checksum match {@code asset}. */
     void finish(Nginx.Asset asset) throws InterruptedException {
         allow(Long.MAX_VALUE / 2);
         assertThat(reader.join(Await.LONG)).as("the download has ended").isTrue();

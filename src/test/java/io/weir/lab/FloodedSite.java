@@ -20,7 +20,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** Checks that clients of a two-arm site can use a VIP during a SYN flood at the packet generator's full rate. */
+/**
+ * Checks that clients can use a VIP during a SYN flood at the packet generator's full rate. The load balancer has
+ * separate interfaces for clients and servers.
+ */
 final class FloodedSite {
 
     static final Duration FLOOD = Duration.ofSeconds(10);
@@ -29,8 +32,8 @@ final class FloodedSite {
     private static final int NEWCOMERS = 32;
 
     /**
-     * The maximum number of busy connections that wait for an answer at once. A higher number keeps the servers'
-     * virtual threads busy all the time. The JVM may then not run the thread for a new connection before its client
+     * The maximum number of requests that may wait for an answer at once. More requests would keep the test servers'
+     * virtual threads constantly busy. The virtual thread of a new connection might then not run before its client
      * times out.
      */
     private static final int OPEN_QUESTIONS = 16;
@@ -43,7 +46,9 @@ final class FloodedSite {
 
     private FloodedSite() {}
 
-    /** Floods the site's node in each of these modes in turn. The site's cables must have no offloads. */
+    /**
+     * Runs the SYN flood test once for each forwarding mode. Offloads must be disabled on the site's veth interfaces.
+     */
     static void flood(Site site, Weir weir, Settings settings, Mode... modes) throws Exception {
         Host flooder = flooder(site);
         Desired desired = site.desired(settings.withXdpMode(XdpMode.NATIVE), 50, 50);
@@ -61,7 +66,7 @@ final class FloodedSite {
 
     private static void assertClientsSurviveFlood(Site site, Host flooder, Settings settings, Mode mode)
             throws Exception {
-        // Use platform threads: busy virtual threads would starve the servers' virtual threads.
+        // Run the clients on platform threads. As virtual threads, they would starve the test servers' virtual threads.
         try (ExecutorService clients =
                 Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
             List<Conversation> idle = open(site, IDLE);

@@ -35,12 +35,15 @@ class FullNatPairTest {
         }
     }
 
-    /** Opens connections to this port of the backend, and kills the first node, which must be the master. */
+    /**
+     * Checks that open connections to this backend port survive when the first node is killed. The first node must be
+     * the VRRP master.
+     */
     static void assertConnectionsSurviveFailure(Drill drill, int port) {
         drill.rack().in(Rack.BACKEND, "ip -4 route del default; ip -6 route del default");
         drill.client().hold(CONNECTIONS);
         Set<Integer> first = sourcePorts(drill, port);
-        // Replication is asynchronous, and a busy host may not have sent the newest connections yet.
+        // Wait for the backup, because on a busy host the master may not have replicated the newest connections yet.
         WeirBalancer backup = (WeirBalancer) drill.node(Rack.Place.TWO).balancer();
         Await.until("the backup has all connections", () -> backup.held() >= CONNECTIONS && backup.synchronize());
 

@@ -83,7 +83,7 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("filesOfProxies")
-    void the_import_warns_about_every_difference_that_the_comparison_finds(String name) throws Exception {
+    void the_import_warns_wherever_weir_behaves_unlike_the_original_proxy(String name) throws Exception {
         assertThat(new ImportComparison(FILES.resolve(name)).run(text -> text).unnamed())
                 .isEmpty();
     }

@@ -18,7 +18,10 @@ record KernelIds(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Opens the pins in this process, because starting bpftool for each pin takes seconds in total. */
+    /**
+     * Collects the ids of the objects pinned under a directory. Opens them directly, as running bpftool for each is
+     * slow.
+     */
     static KernelIds under(Path pins) throws IOException {
         KernelIds ids = new KernelIds(new HashSet<>(), new HashSet<>(), new HashSet<>());
         try (Stream<Path> all = Files.walk(pins)) {

@@ -45,14 +45,14 @@ public final class Lab implements AutoCloseable {
         Leftovers.remove(Leftovers.ownName(PREFIX));
     }
 
-    /** A host: a network namespace with lo up. */
+    /** Creates a simulated host, which is a network namespace with its loopback interface up. */
     public Host host(String role) {
         Host host = Host.make(name + "-" + role, role, this);
         hosts.add(host);
         return host;
     }
 
-    /** A cable between two hosts; both ends up. */
+    /** Connects two hosts with a veth pair, and brings both ends up. */
     public Link link(Host host, String device, Host other, String otherDevice) {
         Link link = Link.make(host, device, other, otherDevice);
         links.add(link);
@@ -68,7 +68,7 @@ public final class Lab implements AutoCloseable {
         return BPF.resolve(name).resolve(of);
     }
 
-    /** A file that is removed with the lab. */
+    /** Returns a path in the lab's temporary directory, which is deleted when the lab is closed. */
     public Path file(String fileName) {
         return files.resolve(fileName);
     }
@@ -110,7 +110,9 @@ public final class Lab implements AutoCloseable {
         return guest;
     }
 
-    /** How many resources of each kind the lab had at some time. */
+    /**
+     * The numbers of registered resources, links and hosts at one moment. {@link #rollBack} removes any added later.
+     */
     record Checkpoint(int guests, int links, int hosts) {}
 
     Checkpoint checkpoint() {

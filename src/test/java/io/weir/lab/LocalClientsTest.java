@@ -44,8 +44,8 @@ class LocalClientsTest {
         office = new Office(XdpMode.NATIVE);
         detach = new DetachCheck(office.balancer, office.weir, "eth0");
         Backend.start(office.far, "far", SERVED);
-        // Bind one socket to each address. A wildcard UDP socket would let the kernel choose the source address of each
-        // reply, and for a local client the kernel would choose the client's own address.
+        // Bind one socket to each address. With a wildcard UDP socket, the kernel would choose each reply's source
+        // address. For a client on the same host, it would choose the client's address instead of the server's.
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
@@ -168,7 +168,8 @@ class LocalClientsTest {
     }
 
     /**
-     * The test adds the addresses while the daemon is down, so the first SYN arrives before they are in the BPF maps.
+     * The test adds two host addresses and connects to them while the daemon is down. The first SYNs therefore arrive
+     * before the daemon has written the new addresses to the BPF maps.
      */
     @Test
     @Order(9)
@@ -192,7 +193,7 @@ class LocalClientsTest {
         }
     }
 
-    /** The previous test has restarted the node without changing its proxies. */
+    /** This test relies on the node restart in the test with {@code @Order(9)}, which keeps the same proxies. */
     @Test
     @Order(10)
     void translation_between_ipv4_and_ipv6_to_a_local_target_still_works_after_a_restart() throws IOException {
@@ -213,12 +214,12 @@ class LocalClientsTest {
 
     @Test
     @Order(12)
-    void a_listener_on_lo_without_the_local_clients_option_ignores_other_addresses_in_the_subnet_of_lo()
+    void without_the_local_clients_option_a_listener_on_lo_serves_only_assigned_addresses_not_their_subnet()
             throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
-        // Native XDP is refused on lo, unless a proxy has :local-clients.
+        // Add a second proxy with :local-clients. Without one, Weir would refuse to listen on lo in native XDP mode.
         office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
         assertServed(Office.BALANCER, 80, "far");
         try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {
@@ -228,7 +229,7 @@ class LocalClientsTest {
 
     @Test
     @Order(13)
-    void detach_after_a_kill_leaves_nothing_in_native_xdp_mode() throws IOException {
+    void in_native_xdp_mode_the_detach_command_cleans_up_after_a_killed_node() throws IOException {
         Backend.start(office.container, "container", SERVED);
         office.weir.reconfigure(office.configuration(
                 Office.proxies(Site.PORT, Office.CONTAINER, SERVED, "") + detach.loopbackProxy(), API));
@@ -239,12 +240,14 @@ class LocalClientsTest {
 
     @Test
     @Order(2)
-    void a_vip_serves_local_clients_in_full_nat_and_in_nat() throws IOException {
+    void clients_on_the_balancer_itself_can_use_a_vip_in_both_nat_modes() throws IOException {
         assertServed(Office.VIP, 87, "far");
         assertServed(Office.VIP, 88, "far");
     }
 
-    /** The loopback interface has a far larger MTU than the link to the server. */
+    /**
+     * The client sends on lo, whose MTU is far larger than that of the link to the server, so its datagrams do not fit.
+     */
     @Test
     @Order(2)
     void large_datagrams_of_a_local_client_are_fragmented_by_weir_in_ipv4_and_by_the_client_in_ipv6()

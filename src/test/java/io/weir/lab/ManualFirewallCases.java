@@ -19,7 +19,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the manual's firewall rules, which stop clients from reaching backends without passing a listener. */
+/** Tests the firewall rules in docs/firewall.md, which stop clients from bypassing Weir to reach the backends. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ManualFirewallCases {
 

@@ -50,7 +50,10 @@ abstract class NatCases {
     private static final int CONNECTIONS = 1000;
     private static final int BYTES = 16 << 20;
 
-    /** The significance level per sample. With four samples, a correct build fails less than once in a million runs. */
+    /**
+     * The significance level of the statistical test of the weights. The test has four cases, so together they fail by
+     * chance less than once in a million runs.
+     */
     private static final double SIGNIFICANCE = 1e-6 / 4;
 
     private final Site site;
@@ -95,7 +98,7 @@ abstract class NatCases {
         return new Group(List.of(Target.of(endpoint)));
     }
 
-    /** The server with its addresses of both families. */
+    /** Returns a group of two targets: the IPv4 and the IPv6 address of this server. */
     private Group both(int server) {
         return new Group(List.of(Target.of(site.serverV4(server), 50), Target.of(site.serverV6(server), 50)));
     }
@@ -129,7 +132,10 @@ abstract class NatCases {
         return "10.99.0." + (number + 1);
     }
 
-    /** The targets have their own port, so that their many flows cannot collide with the flows of other tests. */
+    /**
+     * Creates a proxy with the weights 50, 30 and 20. Its targets use a port that no other test uses, so that its many
+     * flows cannot collide with those of other tests.
+     */
     private static Proxy weighted(String name, String vip, Function<Integer, Endpoint> server) {
         Group group = Site.group(
                 number -> new Endpoint(server.apply(number).address(), Optional.empty(), WEIGHTED_PORT), 50, 30, 20);
@@ -162,7 +168,7 @@ abstract class NatCases {
         Site.CLIENT_V6 + ", 2001:db8::1, web1",
         "2001:db8:9::1, 2001:db8::1, web2"
     })
-    void the_most_specific_source_route_decides(String client, String address, String server) {
+    void the_source_route_with_the_longest_prefix_is_used(String client, String address, String server) {
         InetAddress local = InetAddress.ofLiteral(client);
         assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), local, address, ROUTED_PORT, 10_000)))
                 .containsExactly(Map.entry(server, 10));

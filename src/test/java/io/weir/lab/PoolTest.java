@@ -113,7 +113,7 @@ class PoolTest {
 
     @Test
     @Order(6)
-    void least_connections_sends_a_burst_to_the_target_whose_connections_have_ended() {
+    void least_connections_balancing_sends_all_new_connections_to_a_target_that_has_become_idle() {
         serve(8002, 1, 2);
         Map<String, List<Conversation>> first = burst(8002, 200);
         assertThat(first.get("web1").size())
@@ -184,8 +184,8 @@ class PoolTest {
         assertDenied("192.0.2.11");
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::ask)).containsOnly("web1");
         assertThat(reason("control", 1)).contains("keeps its stored clients");
-        // The entry shows the port of the latest connection. Connections within one kernel tick have the same
-        // timestamp, so any of their ports may appear.
+        // The persistence entry shows the server port of the client's latest connection. Several connections may fall
+        // into the same kernel tick and count as equally recent, so accept any of the three ports.
         assertThat(command("persistence"))
                 .anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
 
@@ -198,7 +198,7 @@ class PoolTest {
 
     @Test
     @Order(7)
-    void full_targets_get_no_new_connections_while_they_are_at_their_connection_limit() throws IOException {
+    void a_target_at_its_connection_limit_gets_no_new_connections() throws IOException {
         serve(8009, 1, 2);
         List<Conversation> held = List.of(open(8009), open(8009), open(8009));
         assertThat(held.stream().map(PoolTest::server)).containsExactlyInAnyOrder("web1", "web1", "web2");
@@ -223,8 +223,8 @@ class PoolTest {
     }
 
     /**
-     * Processing the long deny list slows down every reload and start. So this test runs early, right after the test
-     * that restarts the node, and replaces the list with a short one at its end.
+     * This test needs the node's deny list of 100,000 prefixes, which slows down every reload and start. The test
+     * therefore runs as early as possible, and finally replaces the list with a short one.
      */
     @Test
     @Order(2)

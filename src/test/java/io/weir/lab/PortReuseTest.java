@@ -48,7 +48,7 @@ class PortReuseTest {
         assertThat(churn(180 * EACH_SECOND, "32768 60999")).isGreaterThan(0.99 * EACH_SECOND);
     }
 
-    /** Runs the connections and returns their rate per second. */
+    /** Opens and closes this many connections, and returns the achieved number of connections per second. */
     private static double churn(int connections, String hostsPorts) throws Exception {
         try (Site site = Site.twoArm(1, Site.Frames.OFFLOADED);
                 ExecutorService threads = Executors.newCachedThreadPool()) {

@@ -30,7 +30,7 @@ record Postgres(Host host, Path data) {
 
     private Postgres start() {
         Program server = host.start("sh", "-c", line("postgres -F -h '*' -k '' -D " + data));
-        // Use SIGQUIT. SIGTERM would wait for the clients to disconnect, which they cannot do during teardown.
+        // Stop PostgreSQL with SIGQUIT. SIGTERM would wait for its clients, which cannot disconnect during teardown.
         host.lab().closes(() -> host.run("kill -QUIT " + server.pid()));
         server.await(line -> line.contains("is ready to accept"));
         return this;

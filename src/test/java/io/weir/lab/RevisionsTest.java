@@ -63,7 +63,7 @@ class RevisionsTest {
 
     @Test
     @Order(1)
-    void one_command_changes_both_nodes_and_connections_survive() throws IOException {
+    void a_configuration_change_on_one_node_reaches_both_nodes_and_keeps_open_connections() throws IOException {
         try (Conversation old = Conversation.tcp(client, "192.0.2.2", 80)) {
             assertThat(old.seen().server()).isEqualTo("web1");
             assertThat(weir(2, "target", "add", "web", "192.0.2.22:80"))
@@ -118,7 +118,7 @@ class RevisionsTest {
 
     @Test
     @Order(4)
-    void the_master_adds_a_newly_configured_VIP_and_the_backup_removes_it() {
+    void the_weir_vips_script_adds_a_new_VIP_on_the_VRRP_master_and_removes_it_on_a_backup() {
         assertThat(apply(
                         PROXIES.replace("21:80", "22:80")
                                 .replace(
@@ -141,7 +141,7 @@ class RevisionsTest {
 
     @Test
     @Order(5)
-    void an_unconfirmed_change_is_reverted_after_its_node_dies_and_does_not_block_later_changes() throws IOException {
+    void the_peer_reverts_an_unconfirmed_change_if_the_node_that_made_it_dies() throws IOException {
         assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it is rolled back in 2 s");
         NODES[1].kill();
         assertThat(ask(2)).isEqualTo("web1");
@@ -294,7 +294,7 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void with_revisions_off_an_api_change_raises_alerts_for_unsaved_and_differing_configuration() {
+    void without_revisions_an_api_change_is_reported_as_unsaved_and_as_differing_from_the_peer() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

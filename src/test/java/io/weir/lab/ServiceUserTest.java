@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Runs Weir as a dedicated user, as the manual describes, together with commands run by root. */
+/** Tests a node that runs as a non-root user, as the manual describes, while root runs weir commands against it. */
 @LabTest
 class ServiceUserTest {
 
@@ -70,7 +70,9 @@ class ServiceUserTest {
         }
     }
 
-    /** Wraps a command so that the given directory replaces /run/weir, which the whole host shares. */
+    /**
+     * Wraps a command so that it sees the directory {@code run} at /run/weir, instead of the host's shared directory.
+     */
     static List<String> with(Path run, List<String> command) {
         List<String> words = new ArrayList<>(List.of(
                 "unshare",

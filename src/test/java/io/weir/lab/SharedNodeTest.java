@@ -36,7 +36,9 @@ class SharedNodeTest {
         }
     }
 
-    /** Tests a circuit breaker that is enabled from the start. JUnit runs this before the nested classes. */
+    /**
+     * This test needs the node's initial configuration, so it is not nested. JUnit runs it before the nested classes.
+     */
     @Test
     void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() {
         shared.server(2).resets(true);

@@ -42,7 +42,7 @@ record ClientSocket(Story story, Mode mode) {
         };
     }
 
-    /** Sends one datagram for each of these targets, and expects them to arrive in this order. */
+    /** Sends as many datagrams as there are {@code targets}, and expects the nth datagram to reach the nth target. */
     void reaches(Role... targets) {
         for (Role target : targets) {
             story.client(datagram())
@@ -50,7 +50,7 @@ record ClientSocket(Story story, Mode mode) {
         }
     }
 
-    /** Sends a packet without checking the counters, and returns the target whose MAC it is sent to. */
+    /** Sends a packet, and returns the target that receives it, judging by the destination MAC. Checks no counters. */
     Role sends(Packet packet) {
         byte[] frame =
                 story.path().pass(story.hook(), Side.CLIENTS, packet.frame(), 0).frame();

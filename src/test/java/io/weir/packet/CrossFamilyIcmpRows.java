@@ -17,14 +17,15 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Test cases for translating ICMP errors between IPv4 and IPv6. The tables follow RFC 7915 sections 4.2 and 5.2. Each
- * case runs with both families of clients, so each error is tested on its way to a client and on its way to a target.
+ * Test cases for translating ICMP errors between IPv4 and IPv6, following RFC 7915 sections 4.2 and 5.2. Each case runs
+ * once with an IPv4 client and once with an IPv6 client. Each kind of error is thus tested both on its way to a client
+ * and on its way to a target. A reported IPv6 MTU below 1,280 counts as 1,280 (RFC 8201 section 4).
  */
 final class CrossFamilyIcmpRows {
 
     /**
-     * The maximum number of bytes that a translated ICMP error quotes after the inner IP header. With this many, an
-     * IPv4 error is 576 bytes long.
+     * A translated ICMP error quotes at most this many bytes after the original packet's IP header. The limit keeps an
+     * IPv4 error within 576 bytes.
      */
     private static final int QUOTED_BYTES = 528;
 
@@ -72,7 +73,7 @@ final class CrossFamilyIcmpRows {
         all.add(maps(3, 4, 1400, 2, 0, 1420));
         all.add(maps(3, 4, 1261, 2, 0, 1281));
         IntStream.of(0, 68, 1260).forEach(mtu -> all.add(maps(3, 4, mtu, 2, 0, 1280)));
-        all.add(maps(3, 4, 34 << 16 | 1400, 2, 0, 1420)); // RFC 4884 puts a length before the MTU
+        all.add(maps(3, 4, 34 << 16 | 1400, 2, 0, 1420)); // 34 is RFC 4884's length field, not part of the MTU
         IntStream.of(0, 1).forEach(code -> all.add(maps(11, code, 0, 3, code, 0)));
         for (int pointer = 0; pointer < POINTERS_TO_V6.length; pointer++) {
             int mapped = POINTERS_TO_V6[pointer];
@@ -90,7 +91,7 @@ final class CrossFamilyIcmpRows {
         all.add(maps(1, 4, 0, 3, 3, 0));
         IntStream.of(5, 6, 255).forEach(code -> all.add(drops(1, code, 0)));
         all.add(maps(2, 0, 1400, 3, 4, 1380));
-        IntStream.of(0, 1279, 1280).forEach(mtu -> all.add(maps(2, 0, mtu, 3, 4, 1260))); // RFC 8201 section 4
+        IntStream.of(0, 1279, 1280).forEach(mtu -> all.add(maps(2, 0, mtu, 3, 4, 1260))); // the minimum MTU is 1280
         all.add(maps(2, 0, 0x10000 + 600, 3, 4, 0xffff - 20));
         IntStream.of(0, 1).forEach(code -> all.add(maps(3, code, 0, 11, code, 0)));
         for (int pointer = 0; pointer <= 40; pointer++) {

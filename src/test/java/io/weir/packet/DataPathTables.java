@@ -52,7 +52,7 @@ public final class DataPathTables implements AutoCloseable {
 
     private static final int SHADOWED = Tables.State.SHADOWED.ordinal();
 
-    /** The number of following buckets that a flow may use if its own bucket is full. */
+    /** The minimum number of buckets to read, because the data path may store a flow in any of 16 nearby buckets. */
     private static final int NEIGHBOURS = 16;
 
     private static final int WAY_BITS = 5;
@@ -96,7 +96,7 @@ public final class DataPathTables implements AutoCloseable {
         this.limits = limits;
     }
 
-    /** The kernel's jiffies, unsigned. */
+    /** The low 32 bits of the kernel's tick counter (jiffies), as an unsigned number. */
     public long now() {
         return jiffies() & 0xffffffffL;
     }
@@ -138,7 +138,7 @@ public final class DataPathTables implements AutoCloseable {
         return count[0];
     }
 
-    /** The proxy IDs of the records in the given state. Packets are counted for their record's proxy. */
+    /** Returns the proxy ID of each flow record in the given state. A flow's packets are counted under this ID. */
     List<Integer> proxies(Tables.State state) {
         List<Integer> proxies = new ArrayList<>();
         records(record -> {
@@ -211,8 +211,8 @@ public final class DataPathTables implements AutoCloseable {
 
     /**
      * Adds a flow that has completed its handshake to {@code flows} and {@code totals}. An ended flow (state REPLACED)
-     * stays in the flow table until it is freed, so a live flow can have the same addresses. In that case, the live
-     * flow is reported.
+     * stays in the flow table until it is freed. If a live flow has the same addresses as an ended flow, only the live
+     * flow is kept in {@code flows}.
      */
     private void readConfirmed(
             Stored record, Map<Tables.Key, Tables.Flow> flows, Map<Tables.Key, Tables.Totals> totals, long now) {
@@ -258,7 +258,10 @@ public final class DataPathTables implements AutoCloseable {
         };
     }
 
-    /** Returns the number of this node's flows that have completed their handshake, from the expiry timer's state. */
+    /**
+     * Returns the number of this node's flows that have completed their handshake, as stored in the expiry timer's BPF
+     * map.
+     */
     public long flowCount() {
         try (Arena arena = Arena.ofConfined()) {
             return NodeAbi.Expiry.FLOWS.get(expiry(arena));
@@ -313,8 +316,8 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /**
-     * Runs the work while the expiry timer is paused. The work writes whole buckets of the flow table back, which would
-     * restore any flow that the timer had removed in the meantime.
+     * Runs {@code work} while the timer that removes expired flows is paused. {@code work} reads whole buckets of the
+     * flow table and writes them back. Without the pause, it could write back a flow that the timer had just removed.
      */
     private void whileExpiryRests(Runnable work) {
         try (Arena arena = Arena.ofConfined();
@@ -333,11 +336,11 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    /** Removes all flows and their data, and sets their number to 0. Other counters stay. */
+    /** Removes all flows and their related map entries, and resets the flow count. Other counters keep their values. */
     public void clear() {
         BpfMap totals = map(MapShape.TOTALS);
         totals.forEach((key, _) -> {
-            if (key.get(JAVA_INT, 0) >= 0) { // the negative keys of limitTotals() stay
+            if (key.get(JAVA_INT, 0) >= 0) { // keep the filler entries (negative keys) that limitTotals() added
                 totals.delete(key);
             }
         });
@@ -367,7 +370,10 @@ public final class DataPathTables implements AutoCloseable {
                 == FlowCommandAbi.ORDER_DONE;
     }
 
-    /** Runs a command on one flow, and returns its result. */
+    /**
+     * Sends the data path a command for the flow with this key, and returns the result code. {@code fill} writes the
+     * command's remaining fields.
+     */
     int order(Tables.Key key, Consumer<MemorySegment> fill) {
         try (MappedArray orders = map(MapShape.FLOW_ORDERS).map()) {
             MemorySegment order = orders.value(0).fill((byte) 0);
@@ -389,8 +395,8 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /**
-     * Simulates elapsed time for a token bucket. The bucket is stored as the time at which it will be full, so this
-     * method subtracts {@code by} from that time.
+     * Refills a token bucket as if time had passed. The bucket is stored as the time at which it will be full ({@code
+     * fullAt}), so refilling subtracts {@code by} from that time.
      */
     private static void fuller(MemorySegment fullAt, long by) {
         fullAt.set(JAVA_LONG, 0, Math.max(0, fullAt.get(JAVA_LONG, 0) - by));
@@ -440,7 +446,7 @@ public final class DataPathTables implements AutoCloseable {
         int state = record.number(FlowAbi.Flow.STATE);
         long idle = now - FlowAbi.Flow.SEEN.get(record.flow()) & 0xffffffffL;
         if (idle > Setup.jiffies(halfOpenSeconds(record, state)) || state == Tables.State.PER_DATAGRAM.ordinal()) {
-            // Skip expired flows. Also skip per-datagram records, because several of them can have the same key.
+            // Skip expired flows. Also skip the flows of :per-datagram listeners, because their keys are not unique.
             return;
         }
         boolean tcp = record.number(FlowAbi.Flow.PROTOCOL) == Transport.TCP;

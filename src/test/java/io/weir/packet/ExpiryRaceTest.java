@@ -29,7 +29,7 @@ class ExpiryRaceTest extends SurroundedTest {
         });
     }
 
-    /** Opens connections from one port in sequence. The target resets each connection, and the next SYN replaces it. */
+    /** Opens one connection after another from the same client port. The target resets each before the next SYN. */
     private static void churn(DataPath path, Role client) {
         byte[] syn = packet(client, Role.VIP, Transport.SYN);
         byte[] synAck = packet(Role.TARGET, client, Transport.SYN | Transport.ACK);
@@ -45,7 +45,7 @@ class ExpiryRaceTest extends SurroundedTest {
         }
     }
 
-    /** Starts a thread, which inherits the network namespace. */
+    /** Runs {@code work} on a new thread, because a new thread inherits the caller's network namespace. */
     private static void start(Runnable work) {
         Thread.ofPlatform().start(work);
     }

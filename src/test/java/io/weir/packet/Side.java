@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-/** The interfaces of the load balancer, in the namespace of {@link Surroundings}. */
+/** The load balancer's network interfaces in the packet tests. They exist in the namespace of {@link Surroundings}. */
 public enum Side {
     /** The loopback interface of the namespace. */
     LOOPBACK("lo", 0),
@@ -8,7 +8,7 @@ public enum Side {
     CLIENTS("clients0", 1500),
     /** The interface to the targets in 10.0.0.0/24. */
     SERVERS("servers0", 1500),
-    /** The interface to 10.0.1.0/24, which has a target. Its MTU is small. */
+    /** The interface to 10.0.1.0/24, a network with one target. This interface has a smaller MTU than the others. */
     NARROW("narrow0", 1400),
     /**
      * The interface to 10.0.2.0/24, a network with one target. Like a VLAN, this interface is stacked on another. It

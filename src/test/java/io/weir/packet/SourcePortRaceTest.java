@@ -35,7 +35,7 @@ class SourcePortRaceTest extends SurroundedTest {
     /** An input frame and the expected output frame. */
     private record Segment(Side side, byte[] frame, byte[] sent) {}
 
-    /** The frames of a connection with one NAT source port. They are built once per port and reused in every round. */
+    /** The frames of a connection that was given one particular NAT source port. They are cached by port, for reuse. */
     private record Connection(Translated translated, Segment synAck, Segment ack, Segment reply, Segment reset) {
 
         static Connection of(Translated ends) {
@@ -94,7 +94,10 @@ class SourcePortRaceTest extends SurroundedTest {
         return established;
     }
 
-    /** Sends a SYN, and repeats it if it gets a challenge ACK. Returns the SYN as the target receives it. */
+    /**
+     * Sends a SYN, and returns it as the target receives it. If the data path answers with a challenge ACK instead,
+     * responds to the challenge and sends the SYN again.
+     */
     private static Optional<byte[]> open(Translated connection) {
         Optional<byte[]> sent = pass(connection, Side.CLIENTS, connection.syn().frame());
         if (sent.filter(frame -> Tcp.in(frame).flags() == ACK).isEmpty()) {

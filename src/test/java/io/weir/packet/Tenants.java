@@ -66,8 +66,8 @@ final class Tenants {
     }
 
     /**
-     * Returns two test cases: the case that {@link #row} creates, and a copy in which the data path handles the
-     * target's packets at TC egress. Both cases expect the reason codes in {@code others}.
+     * Returns two versions of a test case: the one that {@link #row} creates, and one in which the target's packets are
+     * handled at TC egress. Both expect the data path to count the reason codes in {@code others}.
      */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return List.of(

@@ -4,8 +4,8 @@ import io.weir.model.NodeId;
 import java.util.Set;
 
 /**
- * One run of a node, from start to stop. Its state is lost when it ends. The simulation calls it from one thread, and
- * never reentrantly.
+ * A simulated node process, from its start to its stop. Its state is lost when it stops. The simulation calls its
+ * methods from one thread, and never reentrantly.
  */
 public interface Process {
 

@@ -22,16 +22,18 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Disruptions that a test applies to backend servers, such as a crash or a drain. The servers of each service are
- * numbered, and a disruption hits server number {@code server} in every service. It ends when those servers are back in
- * use.
+ * Disruptions that a test applies to backend servers, such as a crash or a drain. Each service has its own servers,
+ * numbered from 0. A disruption hits the server with the number {@code server} in every service, and lasts until those
+ * servers are back in use.
  */
 record ServerEvents(Site site, History history, int server) {
 
     private static final Duration NOTICE = Duration.ofSeconds(12);
     private static final Duration DRAIN_TIME = Duration.ofSeconds(30);
 
-    /** Makes the server crash, or only close its listening sockets as an overloaded database does. */
+    /**
+     * Makes the server fail. If {@code crashes} is false, the server only stops listening, like an overloaded database.
+     */
     void fail(boolean crashes) {
         history.log("server " + server + (crashes ? " dies" : " stops listening"));
         List<Connection> open = established();
@@ -66,8 +68,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs a second active server, because it never goes to a standby backup. If server 1 is a backup,
-        // then so is server 2, and only server 0 is active.
+        // A retry needs a second non-backup server, because retries never go to a backup that is on standby. Of the
+        // servers 0 to 2, the backups are always the last ones, so it is enough to test server 1.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

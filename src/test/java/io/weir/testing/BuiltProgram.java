@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The command line of the built program. Tests do not use the launcher, because it would build the program again. */
+/** Builds command lines that run the compiled weir directly. The ./weir script is avoided, as it would recompile. */
 public final class BuiltProgram {
 
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
@@ -31,7 +31,7 @@ public final class BuiltProgram {
         return words;
     }
 
-    /** Like {@link #words}, but for the program of another built checkout. */
+    /** Like {@link #words}, but runs the weir that was built in another Git working directory, {@code checkout}. */
     public static List<String> wordsOf(Path checkout, String... arguments) {
         Path target = checkout.resolve("target").toAbsolutePath();
         List<String> words = new ArrayList<>(

@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics and reserves heap memory for them. The reservation comes last, because it needs their size. The
-     * method is synchronized, so that at most one scrape at a time uses memory that is not yet reserved.
+     * Reads the metrics, then reserves heap memory for them; their size is not known earlier. The method is
+     * synchronized, so that only one scrape at a time holds metrics for which no memory is reserved yet.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {
@@ -102,7 +102,7 @@ final class MetricsPage extends Handler.Abstract {
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
             response.getHeaders().put(HttpHeader.CONNECTION, "close");
             if (response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
-                // The final chunk marks the end of the body, so Prometheus can detect a truncated response.
+                // Use chunked encoding. Its final chunk marks the end, so Prometheus can detect a truncated body.
                 response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
             }
         }

@@ -78,7 +78,7 @@ final class AdminListener {
         http.setSendDateHeader(true);
 
         if (tls.isPresent()) {
-            // Turn off Jetty's SNI host check, which answers 400. Matching the certificate's name is the client's job.
+            // Do not let Jetty reject (400) a host name that the certificate lacks. Checking names is the client's job.
             http.addCustomizer(new SecureRequestCustomizer(false));
         }
         // Jetty rejects these in a path by default, but the API needs them: encoded slashes (10.0.0.0%2F8), encoded

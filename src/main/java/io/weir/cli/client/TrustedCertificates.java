@@ -40,7 +40,7 @@ final class TrustedCertificates {
         }
     }
 
-    /** Trusts only the certificate in this file, for any host name. The file is the local node's own certificate. */
+    /** Trusts exactly one certificate, whatever the host name. Used with the local node's own certificate file. */
     static SSLContext only(Path file) {
         try {
             return context(new Pinned(read(file).getFirst()));

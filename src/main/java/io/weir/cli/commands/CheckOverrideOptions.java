@@ -70,7 +70,6 @@ final class CheckOverrideOptions {
     @Spec
     private CommandSpec self;
 
-    /** The options that were given, as a map from configuration key to value. */
     Map<String, Object> given() {
         Map<String, Object> given = new LinkedHashMap<>();
         for (OptionSpec option : self.options()) {

@@ -45,7 +45,7 @@ final class ConnectionRows {
         boolean wanted = true;
         while (wanted && nextPage.isPresent()) {
             NodeClient.Pending page = nextPage.get();
-            // The current page is not parsed yet, so assume that it is full. That holds for all but the last page.
+            // Request the next page before parsing this one. Assume that this page is full, as all but the last are.
             long left = limit - printer.printed() - PAGE_SIZE;
             nextPage = page.peek("next")
                     .filter(_ -> left > 0)

@@ -112,7 +112,7 @@ final class RunCommand extends Subcommand {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            InvocationHandler handle = (_, _, _) -> { // the JVM calls no other method of the handler
+            InvocationHandler handle = (_, _, _) -> { // the JVM only calls SignalHandler.handle
                 action.run();
                 return 0; // the value is ignored, because SignalHandler.handle returns void
             };

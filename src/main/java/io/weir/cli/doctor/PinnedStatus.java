@@ -129,7 +129,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** Merges the data path's adjacent port blocks into port ranges. Each range has the key of its first block. */
+    /** The BPF map stores a port range as several blocks. Rejoins each range, under the key of its first block. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();
@@ -159,7 +159,7 @@ public final class PinnedStatus {
                 .orElse("interface " + key.interfaceIndex());
     }
 
-    /** The share of each target in percent, separately for IPv4 and IPv6 clients. */
+    /** Returns each target's percentage of the Maglev slots. The IPv4 and the IPv6 table each add up to 100. */
     private static SortedMap<String, Double> shares(Image image, int group) {
         SortedMap<String, Double> shares = new TreeMap<>();
         for (Family family : Family.values()) {
@@ -177,7 +177,7 @@ public final class PinnedStatus {
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
-        shares.putAll(ofFamily); // do not sum the shares: a target can be in both the IPv4 and the IPv6 lookup table
+        shares.putAll(ofFamily); // overwrite rather than add, as a target can serve both IPv4 and IPv6 clients
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {

@@ -44,7 +44,7 @@ public final class ServiceChecks {
         this.commands = commands;
     }
 
-    /** Whether the service is started with this file. */
+    /** Whether the systemd service's command line names this configuration file. */
     public boolean runs(Path file) {
         return List.of(property("weir", "ExecStart").split(" "))
                 .contains(file.toAbsolutePath().normalize().toString());
@@ -84,11 +84,11 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // Check only that a missing notify FIFO can be created. An existing FIFO may rightly belong to keepalived.
+        // Check keepalived's notify FIFO only if Weir must create it. An existing FIFO may belong to keepalived.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 
-    /** The files that a node writes: the access log, the DNS cache, and keepalived's FIFO if it passes the filter. */
+    /** The files that a node writes: the access log, the DNS cache, and keepalived's FIFO if the filter accepts it. */
     static Stream<Path> writtenFiles(ControlPlane control, Predicate<Path> fifoFilter) {
         Optional<Path> log =
                 Optional.of(control.accessLog()).filter(AccessLog::enabled).map(AccessLog::path);

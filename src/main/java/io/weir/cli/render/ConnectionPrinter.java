@@ -117,7 +117,7 @@ public final class ConnectionPrinter {
 
     private List<String[]> cells(List<ConnectionView> rows) {
         columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
-        vip.visible = !proxy.visible; // proxy names are unknown when reading BPF maps directly; show the VIP instead
+        vip.visible = !proxy.visible; // show the VIP if proxy names are unknown, as they are in the BPF maps
         Column[] wanted = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
         List<String[]> lines = new ArrayList<>();
         if (!Arrays.equals(wanted, shown)) {
@@ -135,7 +135,7 @@ public final class ConnectionPrinter {
         return lines;
     }
 
-    /** Copies the cells into an array of spaces. That is much faster than padding and joining strings. */
+    /** Prints table rows by copying their cells into an array of spaces, which is much faster than joining strings. */
     private void printLines(List<String[]> lines) {
         char[] text = new char
                 [lines.size()

@@ -10,7 +10,7 @@ import us.bpsm.edn.util.CharClassify;
 /** An input source for the edn-java scanner that also counts lines. The library's input sources do not count them. */
 final class EdnText implements Parseable {
 
-    /** The maximum token length. Only a broken or malicious file exceeds it, and huge numbers would parse slowly. */
+    /** The maximum token length. No valid file needs more, and the limit keeps huge numbers from slowing the parser. */
     private static final int MAX_TOKEN = 65_536;
 
     /** The maximum number of characters of a word that are examined when choosing a hint for a syntax error. */
@@ -71,7 +71,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether the word has a quote on each side, like b in {@code "a "b" c"}. This suggests a missing quote. */
+    /** Whether the current word sits between two strings, like b in {@code "a "b" c"}. That hints at bad quoting. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';
@@ -104,7 +104,6 @@ final class EdnText implements Parseable {
         return character == ',' || character >= '0' && character <= '9';
     }
 
-    /** Returns the current line number, counted from 1. */
     int line() {
         return line;
     }

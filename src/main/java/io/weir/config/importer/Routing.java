@@ -74,7 +74,7 @@ record Routing(
             this.rules = rules;
             this.loss = loss;
             this.names = List.copyOf(matchKeys.names);
-            // A wildcard listener in Weir accepts both address families, so evaluate the rules for both.
+            // Start with 0.0.0.0/0 and ::/0, because Weir's wildcard listeners accept both IPv4 and IPv6.
             Stream.concat(
                             Stream.of(new Cidr(ImportedListener.ANY_V4, 0), new Cidr(ImportedListener.ANY_V6, 0)),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))

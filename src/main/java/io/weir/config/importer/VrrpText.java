@@ -164,10 +164,10 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's file. The script handles Weir's VIPs that are missing from that file:
-     * it moves them to the host that holds the file's first VIP. It runs periodically, and as a notify script on each
-     * VRRP state change. keepalived allows only one notify script per state, so if a state already has one, the VIPs
-     * move at the next periodic run, within a second.
+     * Adds the weir-vips script to keepalived's file. Weir may have VIPs that the file does not list. The script moves
+     * those VIPs to the host that holds the file's first VIP. It runs every second, and also as a notify script when
+     * the VRRP state changes. keepalived allows only one notify script per state, so a state that already has a notify
+     * script relies on the run every second.
      *
      * @return the VRRP instance that must track the script; empty if the file has no address
      */
@@ -201,7 +201,7 @@ final class VrrpText {
                 });
     }
 
-    /** Removes the IPVS configuration. Virtual servers that were not imported stay, with the blocks that they use. */
+    /** Removes the IPVS configuration. Keeps any virtual server that was not imported, and the blocks it needs. */
     private void removeIpvs(List<Directive> top) {
         Set<Directive> carried =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
@@ -246,7 +246,7 @@ final class VrrpText {
         }
     }
 
-    /** Whether the file already runs scripts. Adding enable_script_security could stop such scripts from running. */
+    /** Whether keepalived's file runs scripts. If so, adding enable_script_security could stop them from running. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
                 .filter(block -> !KeepalivedVirtualServers.isIpvsBlock(block))
@@ -274,7 +274,7 @@ final class VrrpText {
         }
     }
 
-    /** Returns the vrrp_script and vrrp_track_process blocks that monitor {@code program}. They fail once it stops. */
+    /** Returns the vrrp_script and vrrp_track_process blocks that monitor {@code program} and would fail without it. */
     private static List<Directive> trackersOf(String program, List<Directive> top) {
         return definitions(top)
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
 /** Parses {@code :allow} and {@code :deny}, and loads the prefix files that they refer to. */
 public final class PrefixFiles {
 
-    /** The maximum file size. It is enough for the longest allowed IPv6 list with a comment on each line. */
+    /** The maximum file size. It fits the maximum number of prefixes, even if all are IPv6 and have a comment. */
     private static final int MAX_BYTES = 64 << 20;
 
     private static final Pattern SECOND_PREFIX = Pattern.compile(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?");
@@ -41,7 +41,7 @@ public final class PrefixFiles {
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
             .as(Prefixes::of, Prefixes::all);
 
-    /** Parses {@code {:file "path"}}. The output adds the file's checksum, so that a reload detects a change. */
+    /** Parses {@code {:file "path"}}. The printed form includes a checksum, so that a reload notices edits. */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")
                 .required(

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Generates {@code weir.edn} for a setup request. */
+/** Generates the configuration file {@code weir.edn} from the options of {@code weir setup}. */
 final class ConfigurationDraft {
 
     private static final int CLUSTER_PORT = Cluster.DEFAULT.bindPort();
@@ -52,8 +52,8 @@ final class ConfigurationDraft {
                        :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
                             name(request, vip),
-                            // The peer uses the same file, but may name its interfaces differently. So omit the
-                            // interface unless the user has specified it.
+                            // The other node gets a copy of this file, but its interface names may differ. So name an
+                            // interface only if the user has specified one.
                             request.peer().isPresent() && request.clients().isEmpty()
                                     ? ""
                                     : ":interfaces [\"" + place.clients().get(vip) + "\"] ",
@@ -66,7 +66,7 @@ final class ConfigurationDraft {
         return String.join("\n\n  ", proxies);
     }
 
-    /** Returns the keys for the forwarding mode. A VRRP pair needs a source address that fails over with the VIP. */
+    /** Returns the forwarding mode's configuration keys. With VRRP, the NAT source address must move with the VIP. */
     private static String forwarding(SetupRequest request, InterfacePlacement place, IpAddress vip) {
         if (request.mode() == Mode.DSR) {
             return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");
@@ -175,7 +175,7 @@ final class ConfigurationDraft {
         return request.protocol() == Protocol.UDP ? "" : " :health-check {:port " + first.replaceFirst("-.*", "") + "}";
     }
 
-    /** Returns the health check settings. UDP targets are not checked, because a probe must be service-specific. */
+    /** Returns the health check settings. UDP targets get no check, because no probe works for every UDP service. */
     private static String checks(SetupRequest request) {
         return request.protocol() == Protocol.UDP ? """
                   ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}

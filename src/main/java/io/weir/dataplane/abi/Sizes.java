@@ -25,7 +25,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     private static final int MIN_PORT_SETS = 8192;
     private static final int TOTALS_LATER = 65536;
 
-    /** The maximum size of the persistence table. Each entry costs 16 bytes even while it is unused. */
+    /** The maximum number of session persistence entries. It is limited because even unused entries cost 16 bytes. */
     private static final int MAX_STORED = 1 << 20;
 
     private static final int MIN_STORED = 1 << 14;
@@ -54,14 +54,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of hash sets in the index of NAT source ports. It depends only on the flow table's size,
-     * because both are replaced together. The minimum is enough for the ports in TIME-WAIT to one busy target.
+     * Returns the number of buckets in the hash table of NAT source ports. It depends only on the flow table's size,
+     * because the two tables are recreated together. The minimum holds the TIME-WAIT ports of one busy target.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** Returns the flow count above which new UDP and DSR flows stay half open, because they may be spoofed. */
+    /** Returns the number of flows above which new UDP and DSR flows stay evictable, as their source may be forged. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

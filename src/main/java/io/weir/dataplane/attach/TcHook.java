@@ -51,7 +51,7 @@ public final class TcHook {
         this.kind = kind;
     }
 
-    /** Returns the interfaces that may run Weir's program as a clsact filter, which has no pin. */
+    /** Returns the interfaces that may have Weir's clsact filter. Unlike a TCX link, a filter has no pin to list. */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
     }
@@ -99,7 +99,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Record that TC filters are attached. Do so after a replacement too, as earlier versions did not.
+            // Record that TC filters are in use. A replaced filter may come from an older Weir that did not record it.
             pins.markFilters(true);
         }
     }

@@ -56,8 +56,9 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
     }
 
     /**
-     * Attaches XDP to an interface. The kernel refuses this while an upper device, such as the interface's bond, runs
-     * XDP. So the upper devices are detached first and reattached afterwards. Meanwhile, TC handles their packets.
+     * Attaches XDP to an interface. The kernel refuses to do so while a device above the interface, such as its bond,
+     * has an XDP program. So XDP is detached from those devices and then reattached. TC handles their packets in
+     * between.
      */
     void attach(HostLinks host, NetworkLink link, XdpMode mode) {
         Set<String> ours = interfaces();

@@ -21,7 +21,7 @@ import java.util.function.IntFunction;
 /** Converts between replicated flows and the data path's commands and records. */
 public final class FlowCommandCodec {
 
-    /** The maximum flow age in jiffies. The data path's 32-bit times work only for differences below 2^31. */
+    /** The cap on a flow's age, in jiffies. The data path's 32-bit timestamps can only be compared up to 2^31 apart. */
     private static final long LONGEST = 1L << 30;
 
     private final Jiffies jiffies;
@@ -32,7 +32,6 @@ public final class FlowCommandCodec {
         this.proxies = proxies;
     }
 
-    /** Writes the endpoints and the protocol, which identify the flow. */
     public static void writeEnds(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
         writeAddress(command, FlowOrder.CLIENT, client.address());
         writeAddress(command, FlowOrder.VIP, vip.address());

@@ -99,7 +99,7 @@ public final class FlowTable {
         });
     }
 
-    /** Returns the keys in the map {@code sources} of all source addresses that flows use. */
+    /** Returns the source addresses that flows use for NAT or tunnels, as keys of the BPF map {@code sources}. */
     public static Set<Integer> sourceNumbers(BpfMap table) {
         Set<Integer> numbers = new HashSet<>();
         walkRecords(table, stored -> {
@@ -114,12 +114,12 @@ public final class FlowTable {
         return table.slices(SLICE);
     }
 
-    /** Looks up this node's flows by client, VIP and protocol. The result has the order of the argument. */
+    /** Looks up this node's flows by client, VIP and protocol. Results are in the order of {@code positions}. */
     public List<TrackedFlow> find(List<Cursor> positions) {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {
             FlowLookup lookup = new FlowLookup(maps, reader.arena);
-            // Create the lambdas outside the loop, because creating a lambda is slow without the C2 compiler.
+            // Create the lambdas only once. Weir runs without the C2 JIT compiler, which makes creating them slow.
             Function<StoredFlow, Optional<TrackedFlow>> read = reader::read;
             Consumer<TrackedFlow> add = found::add;
             for (Cursor at : positions) {
@@ -152,7 +152,7 @@ public final class FlowTable {
                 return Optional.empty();
             }
             boolean isOpen = stored.isOpen();
-            // Avoid lambdas here: with the C2 JIT compiler off, creating a capturing lambda is slow.
+            // Avoid capturing lambdas here. Weir runs without the C2 JIT compiler, which makes creating them slow.
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),

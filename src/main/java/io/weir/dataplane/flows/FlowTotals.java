@@ -30,7 +30,7 @@ public final class FlowTotals {
         return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
     }
 
-    /** @param recent the counts in the flow record that are not yet in the map; see {@code bpf/flow/totals.h} */
+    /** Adds {@code recent}, the counts that are still in the flow's record, to the map's; see bpf/flow/totals.h. */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());
         if (!totals.lookup(key, counted)) {

@@ -30,12 +30,12 @@ public final class HostRecord {
     /** The entry type that records the network namespace in which the data path is attached. */
     private static final String NAMESPACE = "namespace";
 
-    /** The entry type that records a clsact qdisc that Weir created. */
+    /** An entry of this kind means that Weir has added a clsact qdisc to an interface. */
     public static final String CLSACT = "clsact";
 
     private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
 
-    /** The maximum size of the file. Even thousands of interfaces need only a tenth of this size. */
+    /** The maximum file size. The entries for thousands of interfaces fill only a tenth of it. */
     private static final int MAX_BYTES = 16 << 20;
 
     /** Matches a valid interface name. It excludes "/", "." and "..", because names are used in paths. */
@@ -78,7 +78,7 @@ public final class HostRecord {
         }
     }
 
-    /** Validates an entry from the file. A forged entry is dangerous, because undoing an entry runs as root. */
+    /** Validates an entry from the file. This matters because root later undoes the change that the entry names. */
     private boolean isPossible(Entry entry) {
         boolean isPossible = switch (entry.kind()) {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");
@@ -87,7 +87,7 @@ public final class HostRecord {
                 entry.subject().matches(INTERFACE) && entry.before().matches("[0-9]{1,9}");
             case CLSACT -> entry.subject().matches(INTERFACE);
             case DelayInterfaces.KIND -> DelayInterfaces.isPossible(this, entry);
-            default -> true; // another version wrote this entry type, and this version ignores it
+            default -> true; // an unknown kind comes from another Weir version, and is never acted on
         };
         if (!isPossible) {
             LOG.warn("{}: ignoring the invalid '{}' entry for '{}'", file.path(), entry.kind(), entry.subject());
@@ -100,7 +100,7 @@ public final class HostRecord {
     }
 
     /**
-     * Checks that the record belongs to this thread's network namespace, and clears a record that is obsolete.
+     * Checks that the file belongs to this thread's network namespace. Empties a file left by a detached data path.
      *
      * @throws DataplaneException if the data path is attached in another network namespace
      */
@@ -119,7 +119,7 @@ public final class HostRecord {
         store();
     }
 
-    /** If the data path is attached in another network namespace, returns a message that explains how to enter it. */
+    /** If the data path is attached in another network namespace, returns advice on entering that namespace. */
     public Optional<String> elsewhere(PinDirectory pins) {
         return namespace()
                 .filter(cookie -> !cookie.equals(here()))
@@ -128,7 +128,7 @@ public final class HostRecord {
                         + DataPathLocations.namespace(cookie).orElse("nsenter --net") + ")");
     }
 
-    /** Creates the file if necessary, so that other data paths of this host can find it. */
+    /** Records the current network namespace. This creates the file, by which other Weir instances find this one. */
     public void open() {
         add(List.of(new Entry(NAMESPACE, here(), "")));
     }
@@ -147,7 +147,7 @@ public final class HostRecord {
                 .toList();
     }
 
-    /** Returns the pin paths of all data paths that have a record and are visible in this mount namespace. */
+    /** Returns the BPF pin directory of each recorded data path, if it is visible in this mount namespace. */
     static List<Path> pinned() {
         if (!Files.isDirectory(DIRECTORY)) {
             return List.of();
@@ -178,7 +178,7 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /** Records changes before the caller makes them. An existing entry is kept, because it has the original value. */
+    /** Records changes before they are made. An object's earlier entry is kept, because it has the original value. */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {
@@ -197,7 +197,7 @@ public final class HostRecord {
         }
     }
 
-    /** Returns the cookie of the recorded network namespace, as a decimal number. */
+    /** Returns the kernel's unique ID (cookie) of the recorded network namespace, as a decimal number. */
     Optional<String> namespace() {
         return entries(NAMESPACE).stream().map(Entry::subject).findFirst();
     }
@@ -219,7 +219,7 @@ public final class HostRecord {
                 OwnFiles.remove(file.path());
                 return;
             }
-            // Write the temporary file outside the directory, or other processes would mistake it for a record.
+            // Keep the temporary file outside DIRECTORY, where other processes treat every file as a HostRecord.
             OwnFiles.replaceBy(
                     DIRECTORY.resolveSibling(PinDirectory.name(file.path()) + ".new"),
                     file.path(),
@@ -233,8 +233,8 @@ public final class HostRecord {
     }
 
     /**
-     * Runs the work while holding a host-wide lock, which is not reentrant. A process holds it while it reads the
-     * records of other data paths and changes its own.
+     * Runs {@code work} under a host-wide lock, which is not reentrant. A process must hold the lock while it reads the
+     * files of other data paths and changes its own file.
      */
     static synchronized <T> T withHostLock(Supplier<T> work) {
         try (LockFile.Held _ = HOST_LOCK.lock()) {

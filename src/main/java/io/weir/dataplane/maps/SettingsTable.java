@@ -42,8 +42,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual number of buckets. If it differs from {@code sizes}, the limits in
-     *     {@code sizes} do not suit this table, so the stored connection limits are kept
+     * @param buckets the flow table's actual number of buckets. If it differs from {@code sizes.buckets()}, the table
+     *     was created for another connection limit, so the limits already in the map are kept
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -69,8 +69,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which new UDP flows stay half open, so that they can be evicted. Once the table has two
-     * thirds of this count, the data path removes idle flows as soon as they time out.
+     * Sets the number of flows at which new UDP flows are no longer confirmed, and so remain evictable. Above two
+     * thirds of this number, the data path also stops keeping idle flows beyond their timeout.
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
@@ -90,7 +90,7 @@ public final class SettingsTable implements AutoCloseable {
     public void pauseExpiry(long now, Jiffies jiffies) {
         write(
                 NodeAbi.Settings.EXPIRY_PAUSED_UNTIL,
-                now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // "| 1" avoids 0 (not paused)
+                now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // odd, because 0 means no pause
     }
 
     /** @param jiffies the time at which tracing stops, or 0 to stop it now */
@@ -107,7 +107,7 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, 0);
     }
 
-    /** Returns the stored tick rate. This process or an earlier one wrote it in {@link #begin}. */
+    /** Returns the kernel's tick rate (HZ), which this or an earlier process has stored with {@link #begin}. */
     public Jiffies jiffies() {
         return new Jiffies((int) Math.max(1, read(NodeAbi.Settings.HZ)));
     }
@@ -254,9 +254,9 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.ROUTE_INTERFACE, interfaceIndex);
     }
 
-    /** Adds an address to the {@link VipFilter}. Addresses are never removed, as flows can outlive their listener. */
+    /** Adds a VIP to the {@link VipFilter}. VIPs are never removed, because flows can outlive their listener. */
     void addToVipFilter(Optional<IpAddress> address) {
-        // The lock must cover all instances: the replication thread updates the filter with its own SettingsTable.
+        // Lock the class, not this object, because the replication thread writes through its own SettingsTable.
         synchronized (SettingsTable.class) {
             VipFilter filter = vipFilter();
             filter.add(address);

@@ -105,8 +105,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Checks proxies against the {@link PoolRules}. If the global settings are unchanged, unchanged proxies are
-     * skipped. Proxies with persistence or access lists are always checked, because their rules involve other proxies.
+     * Checks proxies against the {@link PoolRules}. An unchanged proxy is skipped, unless the global settings have
+     * changed or the proxy uses session persistence or access lists. The rules for those two involve other proxies.
      */
     private static void refuseAgainstPoolRules(Desired desired, State state, Predicate<Proxy> isFresh) {
         boolean hasSameSettings = state.desired()
@@ -128,7 +128,7 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // Reject a new route whose host name has no DNS result. A result without addresses is accepted.
+            // Reject a new route if its host name was never looked up. A lookup that found no address is accepted.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

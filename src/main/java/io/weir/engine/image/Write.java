@@ -27,7 +27,7 @@ public sealed interface Write {
 
     record RemoveSniRoute(Image.SniKey key) implements Write {}
 
-    /** Sets a port's PORT_* bits (see bpf/abi/abi.h). A value of 0 clears the port. */
+    /** Records how a TCP or UDP port is used, as PORT_* bits (see bpf/abi/service.h). 0 means that it is unused. */
     record PutPort(int port, int bits) implements Write {}
 
     record PutParameters(Image.Parameters parameters) implements Write {}

@@ -41,7 +41,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether the BPF maps hold exactly this plan's contents. If so, the plan knows every id in the maps. */
+    /** Whether the BPF maps ({@code installed}) match this plan, and so contain no IDs that the plan does not know. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()
@@ -50,7 +50,7 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    /** Returns the planning results that remain valid despite {@code difference}, keyed by proxy identity. */
+    /** Returns the computed map entries of the proxies that {@code difference} does not affect, for reuse. */
     Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
         Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
         Predicate<Proxy> touched = difference.touched();

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * What has changed outside the proxies' own configuration since the last update. Only affected proxies are recomputed.
+ * External changes since the BPF maps were last updated. Only the proxies that they affect are recomputed.
  *
  * @param links the added, removed and changed interfaces
  * @param hosts the host names whose addresses have changed

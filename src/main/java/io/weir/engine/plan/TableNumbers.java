@@ -23,7 +23,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** Finds or builds the Maglev table for each set of targets and weights. An instance is used for one update. */
+/** Finds or builds a Maglev table for each set of targets and weights. Each map update uses a new instance. */
 final class TableNumbers {
 
     private final SharedMap.Edit<TableKey, Slice> tables;
@@ -103,7 +103,7 @@ final class TableNumbers {
                 return identical(slots).orElseGet(() -> allocate(new Slice(offset.getAsInt(), size), slots));
             }
         }
-        // Sharing a table needs no room, so try that at every size before refusing.
+        // There is no space for a new table. As a last resort, look for an identical existing table of any size.
         return demand.sizes().stream()
                 .flatMap(size -> identical(filled(demand, size)).stream())
                 .findFirst()

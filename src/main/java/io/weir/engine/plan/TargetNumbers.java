@@ -11,7 +11,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Allocates and frees the indices that targets have in the BPF target map. An instance is used for one update. */
+/** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
 
     /** The capacity of the target map (bpf/abi/config_maps.h). */
@@ -27,7 +27,7 @@ final class TargetNumbers {
     private final Set<Integer> changed = new LinkedHashSet<>();
     private final Set<Integer> changedPorts = new LinkedHashSet<>();
 
-    /** @param inMaps the target indices now in the BPF maps, which may include some that {@code before} lacks */
+    /** @param inMaps the indices in use in the BPF maps; they are not assigned again, even if not in {@code before} */
     TargetNumbers(Ids.Targets before, Set<Integer> inMaps) {
         targets = before.ids().edit();
         endpoints = before.endpoints().edit();
@@ -56,7 +56,6 @@ final class TargetNumbers {
         return index;
     }
 
-    /** Decrements the reference count of each of these target indices. */
     void release(int[] indices) {
         for (int index : indices) {
             if (uses.add(index, -1) == 0) {

@@ -24,7 +24,7 @@ public final class KernelTypes {
     static final String X86_ONLY = "cpuinfo_x86";
     private static final int MFD_CLOEXEC = 1;
 
-    /** The path of the file, which exists until the process ends. If empty, libbpf must read the kernel's BTF. */
+    /** The path of the reduced BTF file, valid until the process ends. If empty, libbpf uses the kernel's full BTF. */
     public static final Optional<String> FILE = extract();
 
     private KernelTypes() {}
@@ -40,7 +40,7 @@ public final class KernelTypes {
                 List.of(kernel, copy).forEach(libbpfInt("btf__free", ADDRESS)::run);
             }
         } catch (KernelException unavailable) {
-            return Optional.empty(); // if the kernel has no BTF, loading the first program reports that
+            return Optional.empty(); // missing BTF is reported later, when the first BPF program is loaded
         }
     }
 
@@ -50,7 +50,7 @@ public final class KernelTypes {
         Object helpers = libbpfPointer("btf__type_by_id", ADDRESS, JAVA_INT).checkErrno("reading a type", kernel, id);
         libbpfInt("btf__add_type", ADDRESS, ADDRESS, ADDRESS).check("copying a type", copy, kernel, helpers);
         MemorySegment name = arena.allocateFrom(X86_ONLY);
-        if (find.call(kernel, name, BtfType.STRUCT) > 0) { // the data path only tests whether this struct exists
+        if (find.call(kernel, name, BtfType.STRUCT) > 0) { // no fields are needed; BPF only tests that it exists
             libbpfInt("btf__add_struct", ADDRESS, ADDRESS, JAVA_INT).check("adding a struct", copy, name, 0);
         }
     }

@@ -14,7 +14,7 @@ import java.util.Optional;
 /** Reads which XDP program an interface has. */
 public final class Xdp {
 
-    // struct bpf_xdp_query_opts
+    // The size and field offsets of libbpf's struct bpf_xdp_query_opts.
     private static final int OPTIONS_BYTES = 32;
     private static final int PROGRAM_ID = 8;
     private static final int DRIVER_PROGRAM_ID = 12;

@@ -78,7 +78,7 @@ public final class Announcer {
                 .flatMap(desired -> SourcePrefixes.of(desired).stream())
                 .map(prefix -> new Source(prefix, withheld))
                 .toList();
-        // Announce the source prefixes before the VIPs, so that the reply to the first SYN is routed to this node.
+        // Announce the NAT source addresses before the VIPs, so that the target's first reply can reach this node.
         announcements.set(
                 settings.routeTable(),
                 Stream.concat(
@@ -101,8 +101,8 @@ public final class Announcer {
     }
 
     /**
-     * Decides which VIPs to announce. A route covers all ports, so a VIP is withheld if any of its proxies requires a
-     * healthy target and has none.
+     * Decides which VIPs to announce. A BGP route cannot be limited to some ports. So a VIP is not announced if any of
+     * its proxies requires a healthy target and has none.
      */
     static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
         Map<IpAddress, Optional<String>> withheld = new TreeMap<>();

@@ -103,7 +103,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Sets the targets' host names to refresh. Also saves the addresses of source routes' host names to the cache. */
+    /** Starts refreshing the host names of these proxies' targets, and caches the addresses of named source routes. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Map<String, Duration> hosts = refreshIntervals(
                 proxies.stream().flatMap(status -> status.proxy().names()));
@@ -137,7 +137,7 @@ final class NameLookups implements AutoCloseable {
             results.tell(status);
         }
 
-        /** Still reports any known addresses, because the engine has not yet seen those read from the cache file. */
+        /** Reports known addresses even after a failed lookup, as those from the cache file are new to the engine. */
         @Override
         public void failed(NameStatus status) {
             if (!status.isUnresolved()) {
@@ -196,7 +196,7 @@ final class NameLookups implements AutoCloseable {
         return found;
     }
 
-    /** Returns those of the given host names that have no address, even after a new lookup. */
+    /** Returns the host names that have no address. Names without a known address are first looked up again. */
     Set<String> unresolved(Set<String> hosts) {
         Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
         for (String host : hosts) {

@@ -13,7 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes the data path send a health check like client traffic in direct server return: addressed to the VIP. */
+/** Makes the data path address health checks to the VIP, as it does client packets in direct server return. */
 public record DsrCheckRoutes(CheckTable table) {
 
     public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
@@ -30,8 +30,8 @@ public record DsrCheckRoutes(CheckTable table) {
     }
 
     /**
-     * Chooses the check's source address from the listener's interfaces, so that the data path sees the replies.
-     * Prefers an address with a shorter prefix, because a /32 or /128 is probably another VIP.
+     * Chooses the health check's source address. It must be on one of the listener's interfaces, or the data path would
+     * miss the replies. Addresses with short prefixes are preferred, because a /32 or /128 is probably another VIP.
      */
     private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
         List<String> interfaces = listen.interfacesAmong(HostListeners.networks());

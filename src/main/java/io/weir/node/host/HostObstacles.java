@@ -48,7 +48,7 @@ public final class HostObstacles {
                 checkSources((sources, served) -> sources.of(served.proxy(), served.targets(), handlesReplies)));
     }
 
-    /** Warns if clients can reach targets directly, some clients cannot be served, or failover breaks connections. */
+    /** Warns if clients can bypass Weir, if some clients cannot be served, or if a failover would break connections. */
     private List<Finding> risks() {
         List<Finding> exposed = settings.guards().protectTargets()
                 ? List.of()
@@ -72,7 +72,7 @@ public final class HostObstacles {
         }
     }
 
-    /** Checks the host for a configuration that is not running yet. Does not resolve host names. */
+    /** Finds host settings that would block or endanger this configuration's traffic. Does not resolve host names. */
     public static List<Finding> beforeStart(Desired desired) {
         Set<String> listening = HostListeners.interfaces(desired);
         Predicate<String> handlesReplies = name -> listening.contains(name)
@@ -89,7 +89,7 @@ public final class HostObstacles {
         return Finding.texts(fixed(desired).risks());
     }
 
-    /** Checks the host for a data path that is attached to these interfaces. Does not resolve host names. */
+    /** Finds host settings that block traffic, given the interfaces that run Weir. Does not resolve host names. */
     public static List<Finding> of(Desired desired, Set<String> attached) {
         HostObstacles check = fixed(desired);
         Set<Family> families = HostAddresses.read().remoteFamilies(targets(check.routed()));
@@ -97,12 +97,12 @@ public final class HostObstacles {
         return concat(Finding.of(Finding.Level.PROBLEM, forwardingOff), check.obstacles(attached::contains));
     }
 
-    /** Checks the host for a running node. Omits the problems that the node reports elsewhere. Never throws. */
+    /** Lists the host settings that block a running node's traffic, except those reported elsewhere. Never throws. */
     public static List<String> of(Snapshot snapshot) {
         return describe(() -> running(snapshot).obstacles(attached(snapshot)::contains));
     }
 
-    /** Checks the host for a node that has just started, and includes warnings in the result. Never throws. */
+    /** Lists the host settings that block a newly started node's traffic, followed by any warnings. Never throws. */
     public static List<String> atStart(Snapshot snapshot) {
         return describe(() -> {
             HostObstacles check = running(snapshot);

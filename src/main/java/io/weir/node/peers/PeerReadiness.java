@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** The readiness that each live peer reports. A peer of an earlier version reports none, and counts as ready. */
+/** Whether each live peer is ready to take over VIPs. Older Weir versions do not report this, and count as ready. */
 record PeerReadiness(Map<NodeId, Standing> standings) {
 
     /** Queries all live peers. A peer that does not respond within a few seconds is omitted. */
@@ -45,8 +45,9 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * Finds a peer that has replicas of a dead or restarting node's connections, which this node has not received. This
-     * node receives them only after their owner returns, or after other nodes take them over.
+     * Finds a peer that holds connections which this node lacks, because they belong to a third node that is dead or
+     * restarting. This node receives those connections only after the third node returns, or other nodes take them
+     * over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file with the node's active allow and deny lists, in the format of {@link StoredList}, for the next start. Normally
- * the lists are stored in the configuration revision. This file is needed if revisions are disabled, or if the revision
- * was written by an earlier Weir version, which did not store lists.
+ * Saves the node's allow and deny lists for the next start, in the format of {@link StoredList}. Normally the lists are
+ * part of the stored configuration revision (a saved version of the cluster's configuration). This file is needed only
+ * if revisions are disabled, or if an older Weir version wrote the revision without the lists.
  */
 public record StoredClientLists(Path file) {
 

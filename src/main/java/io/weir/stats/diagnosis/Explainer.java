@@ -31,8 +31,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Puts the data path's predicted handling of a connection into words, with the names and rules of the configuration.
- * This class makes no decisions itself.
+ * Describes in words how the data path would handle a connection, using the names and rules of the configuration. The
+ * prediction comes from the data path; this class only formats it.
  */
 final class Explainer {
 
@@ -120,8 +120,8 @@ final class Explainer {
     }
 
     /**
-     * Whether the connection would be refused. If no client port was given, the predicted target is only one of several
-     * possible targets. A problem with that target alone is then not reported as a refusal.
+     * Whether the connection would be refused. If the user gave no client port, several targets may be possible, and
+     * the prediction names just one. The result is then true only if the reason for refusal applies to all targets.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1

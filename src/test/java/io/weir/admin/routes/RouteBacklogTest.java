@@ -24,7 +24,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void changes_are_returned_in_order_and_in_batches() {
+    void the_backlog_returns_route_changes_in_order_and_in_batches() {
         step(3, "a");
         step(2, "b");
 
@@ -36,7 +36,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void an_oversized_backlog_of_route_changes_is_kept_until_the_next_change_arrives() {
+    void a_backlog_over_its_size_limit_is_discarded_only_when_another_route_change_arrives() {
         step(RouteBacklog.MAX_BEHIND + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLost()).isFalse();

@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_passed_check_is_gossiped_once_if_nodes_divide_the_health_checks() {
+    void if_nodes_divide_the_health_checks_a_healthy_result_is_sent_to_the_peers_once() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(0));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));

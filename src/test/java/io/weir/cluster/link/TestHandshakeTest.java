@@ -16,7 +16,7 @@ class TestHandshakeTest {
     void a_diagnostic_handshake_succeeds_against_protocol_version_1() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             server.setSoTimeout(30_000);
-            // A thread of the common pool may be busy, or may have inherited another test's network namespace.
+            // Use a new thread, because a common pool thread may be busy or be in another test's network namespace.
             var result = CompletableFuture.supplyAsync(
                     () -> TestHandshake.to(
                             new PeerAddress("127.0.0.1", server.getLocalPort()),

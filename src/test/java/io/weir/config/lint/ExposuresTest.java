@@ -141,14 +141,14 @@ final class ExposuresTest {
                 "{:enabled true :api-key \"12345678\"} | 0",
                 "{:enabled true :read-only-key-file \"/k\"} | 0"
             })
-    void an_admin_api_without_a_key_gets_a_note(String admin, int notes) {
+    void an_admin_api_without_a_key_causes_a_note_but_no_warning(String admin, int notes) {
         ConfigFile file = ConfigFile.read("{:proxies [] :settings {:admin-api " + admin + "}}", "weir.edn");
         assertThat(file.notes()).hasSize(notes).allMatch(note -> note.contains("set an :api-key-file"));
         assertThat(file.warnings()).isEmpty();
     }
 
     @Test
-    void a_warning_has_the_line_of_its_setting() {
+    void a_warning_includes_the_line_number_of_the_insecure_setting() {
         assertThat(ConfigFile.read("""
                         {:proxies []
                          :settings {:metrics {:enabled true

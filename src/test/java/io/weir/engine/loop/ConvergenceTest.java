@@ -47,12 +47,12 @@ class ConvergenceTest {
     private static final List<String> INTERFACES = List.of("eth0", "eth1", "eth2");
 
     @Test
-    void random_changes_converge_and_never_select_a_wrong_target() {
+    void after_random_changes_the_data_path_matches_the_configuration_and_never_had_a_wrong_target() {
         Seed.times(150, random -> settled(random, 60, false).assertAllIsAsWanted());
     }
 
     @Test
-    void random_changes_converge_although_writes_fail_at_random() {
+    void the_data_path_ends_up_matching_the_configuration_even_if_map_writes_fail_at_random() {
         Seed.times(150, random -> settled(random, 60, true).assertAllIsAsWanted());
     }
 
@@ -92,7 +92,7 @@ class ConvergenceTest {
     }
 
     @Test
-    void a_long_series_of_changes_never_selects_a_wrong_target() {
+    void the_data_path_never_selects_a_wrong_target_during_a_long_series_of_changes() {
         Seed.times(1, random -> {
             History history = new History(true);
             for (int i = 0; i < Seed.thinned(10_000); i++) {
@@ -103,7 +103,10 @@ class ConvergenceTest {
         });
     }
 
-    /** Runs a random number of random events. */
+    /**
+     * Creates an engine and applies up to {@code most} random events to it. {@code failing} makes map writes fail at
+     * random.
+     */
     private static History history(Random random, int most, boolean failing) {
         History history = new History(failing);
         for (int i = random.nextInt(most); i >= 0; i--) {
@@ -131,8 +134,8 @@ class ConvergenceTest {
         private int nextIndex = 2;
         private final Map<String, Integer> indices = new HashMap<>();
         /**
-         * The targets that each listener and route may select. A removed target stays in its set until the data path
-         * has the whole configuration.
+         * The targets that each listener and route may select. A target that was removed from the configuration stays
+         * allowed until all writes of that change have reached the data path.
          */
         private final Map<Object, Set<Endpoint>> allowed = new HashMap<>();
 
@@ -187,7 +190,7 @@ class ConvergenceTest {
             rig.dataplane.unreadable = kind == 3 && failures.nextInt(3) == 0;
         }
 
-        /** Adds or replaces the proxy, with a single command or a whole configuration. */
+        /** Adds or replaces a proxy by applying the whole configuration. For a new proxy, may use AddProxy instead. */
         private void put(Proxy proxy, Random random) {
             Proxy before = wanted.put(proxy.name(), proxy);
             allowAll();
@@ -382,7 +385,10 @@ class ConvergenceTest {
             }
         }
 
-        /** Runs for every listener and route after every write, so it avoids the cost of an AssertJ assertion. */
+        /**
+         * Fails if the group can select a target that is not allowed. This runs very often, so it avoids AssertJ's
+         * overhead.
+         */
         private void assertOnlyAllowedTargets(Object listenerOrRoute, int group) {
             Set<Endpoint> targets = allowed.getOrDefault(listenerOrRoute, Set.of());
             Set<Endpoint> reachable = rig.dataplane.reachable(group);
@@ -392,9 +398,9 @@ class ConvergenceTest {
         }
 
         /**
-         * Returns a key that is the same for the TCP and the UDP listener on an address and port. Both listeners use
-         * their proxy's routes. So when a change replaces one listener with the other, the old listener may briefly use
-         * the new routes, and the test must allow that.
+         * Returns the listener's key without its protocol, so that TCP and UDP listeners on the same address and port
+         * share one set of allowed targets. The test needs this when a proxy changes its protocol: for a moment, the
+         * old listener may already use the proxy's new routes.
          */
         private static ServiceKey place(ServiceKey key) {
             return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

@@ -151,7 +151,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void totals_sum_the_matching_connections() {
+    void connection_totals_add_up_the_states_and_traffic_of_all_matching_connections() {
         trackSome();
         assertThat(connections.totals(ALL))
                 .isEqualTo(new Connections.Totals(
@@ -171,7 +171,7 @@ class TrackedConnectionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"192.0.2.9:0,192.0.2.80:80,udp", "[2001:db8::9]:65535,[2001:db8::80]:80,tcp"})
-    void a_cursor_round_trips_through_its_text(String text) {
+    void a_paging_cursor_prints_the_text_that_it_was_parsed_from(String text) {
         assertThat(Cursor.parse(text)).hasToString(text);
     }
 

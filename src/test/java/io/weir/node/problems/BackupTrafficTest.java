@@ -40,7 +40,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void replies_on_a_vrrp_backup_are_reported_only_if_their_target_is_on_another_host() {
+    void replies_through_a_vrrp_backup_cause_a_warning_only_if_they_come_from_another_host() {
         assertThat(outagesAfterRepliesOf(Hosts.OWN)).isEmpty();
         assertThat(outagesAfterRepliesOf("10.0.0.1")).hasSize(1);
     }
@@ -67,7 +67,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void packets_shortly_after_a_failover_are_not_reported() {
+    void traffic_on_a_vrrp_backup_causes_no_warning_shortly_after_a_failover() {
         for (int second = 0; second <= 3; second++) {
             counts.connect(0, TARGET, 10 + second, 1);
             counts.put(TARGET, 1, 100 + second);
@@ -87,7 +87,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_node_that_is_master_of_one_vrrp_instance_does_not_warn_about_routed_vips() {
+    void traffic_for_a_vip_outside_the_local_subnets_causes_no_warning_on_the_master_of_any_vrrp_instance() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);
