@@ -245,8 +245,7 @@ class ImportTest {
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
     void the_import_warns_of_a_breaking_change_if_weir_would_admit_more_clients_or_omit_a_service(
-            String input, String cause)
-            throws Exception {
+            String input, String cause) throws Exception {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
 
