@@ -213,10 +213,7 @@ struct {
 	__type(value, struct scratch);
 } order_scratch SEC(".maps");
 
-/*
- * Flow events for user space. The reader polls every few milliseconds, because waking it for an event would add 765 ns
- * to the processing of a packet.
- */
+/* Flow events for user space. See flow/event.h. */
 struct {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
 	__uint(max_entries, 4194304);

@@ -82,8 +82,11 @@ __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 ha
 	event->type = type;
 	event->flags |= flags;
 	event->handshake = handshake;
-	/* Do not wake user space, which polls instead. A wakeup would cost 765 ns, and the event costs only 38 ns. */
-	bpf_ringbuf_submit(event, BPF_RB_NO_WAKEUP);
+	/*
+	 * The kernel wakes the reader only if it has read all earlier events. A wakeup costs 765 ns and an event only
+	 * 38 ns, so the reader pauses after each batch. That limits wakeups to one in a few milliseconds.
+	 */
+	bpf_ringbuf_submit(event, 0);
 	return 0;
 }
 

@@ -118,7 +118,7 @@ public final class FileChanges implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(BUFFER, 8);
             while ((entries.isEmpty() && !isRetry) || writing || poll.hasInput()) {
-                if (!poll.awaitInput()) {
+                if (!poll.awaitInput(-1)) {
                     return Optional.empty();
                 }
                 long bytes = READ.callErrno(queue.number(), buffer, buffer.byteSize());

@@ -35,15 +35,14 @@ public final class InterruptiblePoll {
         }
     }
 
-    /** Waits until the descriptor has input or an error. Returns false if {@link #end} was called. */
-    public boolean awaitInput() {
+    /** Waits for input or an error. Returns false after {@link #end} or the timeout, which -1 disables. */
+    public boolean awaitInput(int timeoutMillis) {
         if (ended) {
             return false; // the descriptors may already be closed
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment polls = polls(arena);
-            while (!ended) {
-                POLL.callErrno(polls, 2L, -1);
+            while (!ended && POLL.callErrno(polls, 2L, timeoutMillis) != 0) {
                 if (!ended && polls.get(JAVA_SHORT, 6) != 0) {
                     return true;
                 }

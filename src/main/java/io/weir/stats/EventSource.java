@@ -8,6 +8,12 @@ public interface EventSource extends AutoCloseable {
     /** Passes up to {@code limit} waiting events to the consumer, and returns their number. Does not block. */
     int read(Consumer<RawEvent> consumer, int limit);
 
+    /** Waits until there are events to read, or for the timeout. May return earlier. */
+    default void await(int timeoutMillis) {}
+
+    /** Makes the current and all later calls of {@link #await} return. Any thread may call this. */
+    default void endWaiting() {}
+
     /** Stops reading. Unread events stay for the next reader. */
     @Override
     void close();

@@ -17,16 +17,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the data path's connection events, replaces proxy IDs and target indices with names, and distributes the events
- * to subscribers. The reader polls every few milliseconds, because a wakeup from the BPF program would cost twenty
- * times as much as writing the event.
+ * to subscribers. The reader sleeps while there are no events. It also pauses after each batch, because the BPF program
+ * wakes it for the first unread event, which costs twenty times as much as writing an event.
  */
 public final class FlowStream implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FlowStream.class);
     private static final long PAUSE_NANOS = 5_000_000L;
 
-    /** The polling interval if there is an {@link Observer}, which must get each event quickly. */
+    /** The pause after a batch if there is an {@link Observer}, which must get each event quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
+
+    /** The longest sleep. The BPF programs of earlier versions, which run during an upgrade, do not wake the reader. */
+    private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;
 
@@ -34,7 +37,7 @@ public final class FlowStream implements AutoCloseable {
     private final IndexLookup names;
     private final Consumer<FlowEvent> consumer;
     private final Observer observer;
-    private final long pollNanos;
+    private final long pauseNanos;
     private final Feed<FlowEvent> all = new Feed<>();
     private final Feed<Sourced<FlowEvent>> sourced = new Feed<>();
     private final Feed<Sourced<Closed>> ends = new Feed<>();
@@ -55,7 +58,7 @@ public final class FlowStream implements AutoCloseable {
     /**
      * @param source the event source, which is closed with the stream
      * @param consumer receives every event on the reader's thread; must not block
-     * @param observer if present, the stream polls at short intervals, so that the observer gets each event quickly
+     * @param observer if present, the stream pauses only briefly, so that the observer gets each event quickly
      */
     public FlowStream(
             EventSource source, IndexLookup names, Consumer<FlowEvent> consumer, Optional<Observer> observer) {
@@ -63,7 +66,7 @@ public final class FlowStream implements AutoCloseable {
         this.names = names;
         this.consumer = consumer;
         this.observer = observer.orElse((_, _) -> {});
-        this.pollNanos = observer.isPresent() ? SHORT_PAUSE_NANOS : PAUSE_NANOS;
+        this.pauseNanos = observer.isPresent() ? SHORT_PAUSE_NANOS : PAUSE_NANOS;
         this.thread = Thread.ofPlatform().daemon().name("weir-flow-events").unstarted(this::poll);
     }
 
@@ -97,11 +100,12 @@ public final class FlowStream implements AutoCloseable {
             try {
                 // Pause only after a partial batch; a full one means that more events are waiting.
                 if (readBatch() < BATCH) {
-                    LockSupport.parkNanos(pollNanos);
+                    LockSupport.parkNanos(pauseNanos);
+                    source.await(SLEEP_MILLIS);
                 }
             } catch (RuntimeException failed) {
                 LOG.warn("flow events could not be read: {}", failed.toString());
-                LockSupport.parkNanos(pollNanos);
+                LockSupport.parkNanos(pauseNanos);
             }
         }
     }
@@ -161,7 +165,7 @@ public final class FlowStream implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        LockSupport.unpark(thread);
+        source.endWaiting();
         if (Interrupts.await(thread::join)) { // close the source only if the reader thread has stopped using it
             source.close();
         }

@@ -27,6 +27,8 @@ import io.weir.stats.RawEvent;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.time.Instant;
@@ -161,6 +163,26 @@ class TrafficTest {
             assertThat(connections.totals(ConnectionFilter.ALL).connections()).isZero();
             assertThat(ends(events)).containsExactly(Ending.DELETED, Ending.DELETED);
         }
+    }
+
+    @Test
+    void a_new_connection_wakes_the_reader_of_events() throws Exception {
+        lab.inside("lb", () -> TrafficLab.configure(dataplane, XdpMode.TC, "10.0.1.1", "10.0.2.2"));
+        try (ServerSocket server = lab.listen("10.0.2.2");
+                EventSource events = dataplane.events()) {
+            Thread reader = Thread.ofPlatform().daemon().start(() -> events.await(Integer.MAX_VALUE));
+            TrafficLab.await(() -> isInNativeCallOrHasEnded(reader)); // a flow of an earlier test can wake it too
+            try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
+                conversation.exchange(1);
+                assertThat(reader.join(DEADLINE)).isTrue();
+                assertThat(events.read(_ -> {}, 1)).isEqualTo(1);
+            }
+        }
+    }
+
+    private static boolean isInNativeCallOrHasEnded(Thread thread) {
+        ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
+        return info == null || info.isInNative();
     }
 
     private static List<Ending> ends(EventSource events) {

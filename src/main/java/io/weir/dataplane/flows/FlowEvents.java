@@ -7,6 +7,9 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.NodeAbi.Event;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.abi.Tunnel;
+import io.weir.linux.Descriptor;
+import io.weir.linux.InterruptiblePoll;
+import io.weir.linux.Libc;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.Flow;
@@ -28,16 +31,28 @@ public final class FlowEvents implements EventSource {
     private static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
 
     private final RingBuffer ring;
+    private final InterruptiblePoll poll;
     private final Jiffies jiffies;
 
     public FlowEvents(BpfMap events, Jiffies jiffies) {
         this.ring = new RingBuffer(events);
+        this.poll = new InterruptiblePoll(new Descriptor(Libc.duplicate(events.descriptor())));
         this.jiffies = jiffies;
     }
 
     @Override
     public int read(Consumer<RawEvent> consumer, int limit) {
         return ring.consume(record -> consumer.accept(event(record)), limit);
+    }
+
+    @Override
+    public void await(int timeoutMillis) {
+        poll.awaitInput(timeoutMillis);
+    }
+
+    @Override
+    public void endWaiting() {
+        poll.end();
     }
 
     private RawEvent event(MemorySegment record) {
@@ -119,6 +134,7 @@ public final class FlowEvents implements EventSource {
 
     @Override
     public void close() {
+        poll.release();
         ring.close();
     }
 }

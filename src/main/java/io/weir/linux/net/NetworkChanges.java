@@ -66,7 +66,7 @@ public final class NetworkChanges implements AutoCloseable {
     public boolean await() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(65536, 8);
-            while (poll.awaitInput()) {
+            while (poll.awaitInput(-1)) {
                 if (drain(buffer)) {
                     return true;
                 }
