@@ -51,8 +51,8 @@ static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
 }
 
 /*
- * If the packet is a TCP segment of a deleted flow, other than a SYN, copies the flow's record to scratch->entry.
- * Unlike find_deleted(), this function does not change the flow.
+ * If the packet is a non-SYN TCP segment of a deleted flow, copies the flow's record to scratch->entry. Unlike
+ * find_deleted(), this function does not change the flow.
  */
 static __always_inline bool trace_peek_deleted(struct scratch *scratch, enum direction direction)
 {
@@ -118,8 +118,8 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 }
 
 /*
- * Whether the traced connection matches the trace filter. While is_handled is false, the data path has not processed
- * the packet yet, so a new connection has no target. Such a connection passes the filter's condition on the target.
+ * Whether the traced connection matches the trace filter. is_handled is false before the data path has processed the
+ * packet. A new connection has no target at that point, so the filter's target is ignored for it.
  */
 __noinline bool trace_matches(bool is_handled)
 {
@@ -143,8 +143,8 @@ __noinline bool trace_matches(bool is_handled)
 
 /*
  * Checks whether the packet counter for "reason" has changed since the last call. If so, stores the reason in the
- * trace. The tracer samples all counters before and after a packet, so the counter that changed shows the reason for
- * the packet's verdict. This keeps tracing logic out of the counting code, where it would slow down untraced packets.
+ * trace. The tracer reads all counters before and after a packet is handled, and the counter that changed explains the
+ * verdict. The counting code could record the reason directly, but that would slow down untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {
@@ -172,8 +172,8 @@ __noinline int trace_sample_reasons(void)
 }
 
 /*
- * Replaces an ICMP error's key with that of the quoted connection, and returns whether it did. Always returns false at
- * XDP, which leaves ICMP errors to TC.
+ * If the packet is an ICMP error, replaces its flow key with the key of the packet that it quotes, and returns true. In
+ * the XDP program this always returns false, because only the TC program handles ICMP errors.
  */
 __noinline bool trace_unquote(hook_context *context, struct scratch *scratch)
 {
@@ -203,8 +203,8 @@ static __always_inline bool trace_is_active(void)
 }
 
 /*
- * Starts a packet's trace by copying the packet, if it may match the trace filter. This overwrites the scratch memory,
- * so call it before the pipeline runs.
+ * If the packet may match the trace filter, starts its trace by copying it. This overwrites the scratch memory, so call
+ * it before the packet is processed.
  */
 __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum trace_hook hook)
 {

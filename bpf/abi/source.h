@@ -23,9 +23,9 @@ struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
 	/*
-	 * Describes this port's previous connection, which the target may still have in TIME-WAIT; 0 if there is none.
-	 * The high 5 bits are the high bits of that connection's last TCP sequence number. The low 11 bits are the time
-	 * at which TIME-WAIT began. See mode/source_port.h.
+	 * Describes the port's previous connection, which may still be in TIME-WAIT on the target; 0 if there is none.
+	 * The top 5 bits hold the top 5 bits of that connection's last TCP sequence number. The other 11 bits hold the
+	 * time at which TIME-WAIT began. See mode/source_port.h.
 	 */
 	__u16 rest;
 };
@@ -37,9 +37,9 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * A hash of the IP address of the last client that answered a SYN challenge, which proves that the address is
-	 * not spoofed. This field is unrelated to the slots above: the client's address determines which port_set
-	 * stores the hash. See flow/syn_challenge.h.
+	 * A hash of the IP address of the last client that answered a SYN challenge. The answer proves that the address
+	 * is not spoofed. This field is unrelated to the slots above and only shares their struct: it is stored in the
+	 * port_set that the client's address selects. See flow/syn_challenge.h.
 	 */
 	__u32 proof;
 };
@@ -71,7 +71,7 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	/* The best port to take from a half-open flow: of those tried so far, the one that has been idle longest. */
+	/* Of the ports tried so far that belong to half-open flows, the one that has been idle longest. */
 	struct port_offer oldest;
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */

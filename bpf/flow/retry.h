@@ -7,8 +7,8 @@
  * In state FLOW_SYN_SENT, flow.retries has three fields. The highest four bits count the retries that are left. Two
  * fields of 14 bits hold the last two targets that were tried.
  *
- * The client does not see a target's refusal. output/retry.h turns the refusal into a copy of the client's SYN, taken
- * from a cache, and reinjects it for the retry. If the SYN is no longer in the cache, the retry happens when the
+ * The client does not see a target's refusal. output/retry.h overwrites the refusal packet with a cached copy of the
+ * client's SYN, and reinjects that SYN for the retry. If the SYN is no longer in the cache, the retry happens when the
  * client retransmits.
  */
 #ifndef WEIR_FLOW_RETRY_H
@@ -50,8 +50,9 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
  * Whether a retransmitted SYN must go to another target. This is the case if the target has refused the first SYN, or
  * has not answered for half a second. A SYN that is repeated sooner is treated as a duplicate.
  *
- * With session persistence, the first target gets 1.5 seconds to answer, so the client's first retransmission still
- * goes to that target. Otherwise one lost packet, as during a failover, would cost the client its session.
+ * With session persistence, the first target gets 1.5 seconds to answer. The client's first retransmission comes after
+ * one second, so it still goes to that target. Without the extra time, a single lost packet (for example during a
+ * failover) would move the client away from the target that has its session.
  */
 static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {
@@ -59,8 +60,9 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * If the first target gets 1.5 s, the retry must wait for the client's second SYN retransmission. That can come
-	 * 3 s after the first SYN, so the SYN timeout must be longer than 3 s.
+	 * With session persistence, the first target gets 1.5 s to answer. Another target is then tried only at the
+	 * client's second SYN retransmission, up to 3 s after the first SYN. The half-open flow must still exist at
+	 * that time, so the longer wait is used only if the SYN timeout exceeds 3 s.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
@@ -86,8 +88,9 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns the initial value for the checksum that protects an entry of the SYN cache. The value depends on the flow, so
- * verification fails if another flow has overwritten the entry. It also fails if two CPUs wrote the entry at once.
+ * Returns the seed of the checksum that protects an entry of the SYN cache. The seed depends on the flow, so the
+ * checksum does not match if another flow has overwritten the entry. The checksum also detects an entry that two CPUs
+ * wrote at once.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

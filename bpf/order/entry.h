@@ -61,8 +61,8 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow has a NAT source port or a SYN proxy's sequence number offset. Both are random, so
- * is_same_connection() can use them to tell the flow apart from other connections from the same client port.
+ * Whether the flow has a random value: a NAT source port, or the sequence number offset of the SYN proxy.
+ * is_same_connection() uses this value to distinguish successive connections from the same client port.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
@@ -70,23 +70,22 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 }
 
 /*
- * The longest time that an overloaded peer's report about a flow is expected to be delayed. A report contains the
- * flow's age at the time of sending, so a delayed report makes the connection appear younger than it is.
+ * The maximum expected delay of a flow report from an overloaded peer. A report contains the flow's age at the time of
+ * sending, so a delayed report makes the connection appear younger than it is.
  */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether the FINs and RSTs that a peer reports apply to this node's flow with the same addresses and ports. The report
- * could be about an earlier connection from the same port. It is ignored if the peer's connection is more than half a
- * second older than this node's flow. The half second allows for the report's delay.
+ * Whether the FINs and RSTs in a peer's report apply to this node's flow with the same addresses and ports. The report
+ * could be about an earlier connection from the same client port. It is therefore ignored if the peer's connection is
+ * older than this node's flow by more than a margin. The margin allows for the report's delay and is normally 0.5 s.
  *
- * For two kinds of flows, the margin is MAX_REPORT_DELAY_SECONDS instead of half a second. These flows depend on the
- * report, because keepalive probes may never detect that they have closed:
- * - A DSR flow that was taken over. Its probes reach only the client. A wrong match is harmless, because a closed DSR
- *   flow still forwards packets.
- * - A flow with a random source port or sequence offset. In full NAT with BGP, the target's replies to the probes go
- *   through the peer, so this node misses them. A wrong match is unlikely, because the report must have the same random
- *   value.
+ * Two kinds of flows get the larger margin MAX_REPORT_DELAY_SECONDS. For them the report may be the only sign that the
+ * connection has closed, because this node's keepalive probes may not detect the close:
+ * - A DSR flow that this node took over from a peer. The probes reach only the client. Applying the wrong report is
+ *   harmless, because a closed DSR flow still forwards packets.
+ * - A flow with a random source port or sequence offset. In full NAT with BGP, the target's replies to the probes are
+ *   routed to the peer. Applying the wrong report is unlikely, because it would need the same random value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -73,7 +73,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void files_built_under_sudo_belong_to_the_checkouts_owner_even_if_the_build_fails(@TempDir Path directory)
+    void a_build_under_sudo_gives_its_files_to_the_owner_of_the_checkout_even_if_it_fails(@TempDir Path directory)
             throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = """
@@ -86,7 +86,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void the_package_timestamp_is_the_commit_time_even_in_another_users_checkout(@TempDir Path directory)
+    void the_package_timestamp_is_the_commit_time_even_if_another_user_owns_the_checkout(@TempDir Path directory)
             throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = COMMIT + """
@@ -99,7 +99,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void the_package_timestamp_comes_from_file_times_inside_an_unrelated_repository(@TempDir Path directory)
+    void the_package_timestamp_uses_file_times_if_the_enclosing_git_repository_is_unrelated(@TempDir Path directory)
             throws Exception {
         String script = COMMIT + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT

@@ -112,7 +112,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void a_first_installation_with_an_empty_configuration_keeps_a_running_data_path(String served, boolean starts)
+    void installing_does_not_replace_a_running_data_path_with_an_empty_configuration(String served, boolean starts)
             throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
@@ -135,7 +135,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
-    void a_unit_that_runs_another_weir_installation_is_reported_and_left_alone(String program, boolean starts)
+    void the_package_reports_and_does_not_start_the_unit_of_another_installation(String program, boolean starts)
             throws Exception {
         Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
         Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
@@ -171,7 +171,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"active, true", "inactive, false"})
-    void an_aborted_package_removal_starts_the_service_again_only_if_it_was_running(String state, boolean starts)
+    void an_aborted_package_removal_restarts_the_service_only_if_it_was_running(String state, boolean starts)
             throws Exception {
         assertThat(run("prerm", Map.of("STATE", state, "WEIR", "1"), "remove")).isOne();
         assertThat(changes().contains("systemctl start weir.service")).isEqualTo(starts);

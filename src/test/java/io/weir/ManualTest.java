@@ -63,7 +63,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** The parameters are the guides whose commands {@code src/test/machines/guides.sh} tests. */
+    /** This line limit applies to the step-by-step guides. {@code src/test/machines/guides.sh} runs their commands. */
     @ParameterizedTest
     @ValueSource(
             strings = {

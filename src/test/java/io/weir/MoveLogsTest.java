@@ -32,7 +32,7 @@ class MoveLogsTest {
     }
 
     @Test
-    void moved_logs_overwrite_no_existing_file_and_stay_readable_at_the_old_path() throws Exception {
+    void moving_the_logs_overwrites_no_file_and_keeps_the_old_path_readable() throws Exception {
         Files.createDirectory(former);
         Files.writeString(former.resolve("access.log"), "today");
         Files.writeString(former.resolve("access.log.1"), "yesterday");

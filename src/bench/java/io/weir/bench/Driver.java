@@ -31,9 +31,9 @@ final class Driver implements AutoCloseable {
     /** How a {@link Step} uses the translated source address and port that the load balancer chose for a flow. */
     enum Sources {
         IGNORE,
-        /** Addresses the frame to the source that {@link #RECORD} has saved for the flow, instead of to the client. */
+        /** Saves the source address and port of the forwarded packet. Its address family must not change. */
         RECORD,
-        /** Sends the frame to the recorded source instead of the client. */
+        /** Addresses the frame to the source that {@link #RECORD} has saved for the flow, instead of to the client. */
         REPLY
     }
 
@@ -134,8 +134,8 @@ final class Driver implements AutoCloseable {
             long first = plan.get("sequence");
             for (Step step : wanted.steps()) {
                 plan.set("sequence", first);
-                // The driver records a flow's translated source address one run late, when it starts the next flow. So
-                // recording the last flow of the batch takes one extra run.
+                // driver.bpf.c saves a flow's translated source address only when it generates the next flow's packet.
+                // So one extra packet is needed to save the address of the last flow in the batch.
                 nanos += take(step, step.sources() == Sources.RECORD ? TOGETHER + 1 : TOGETHER, action);
             }
         }

@@ -98,8 +98,8 @@ final class Pools implements Part {
     }
 
     /**
-     * Measures how long a connection takes if its first target refuses it and Weir retries another. The refusing target
-     * gets 90 % of the connections, so the median is a retried connection.
+     * Measures the time to connect when the first target refuses and Weir retries on another target. The refusing
+     * target is tried first for 90 % of the connections, so the median time includes a retry.
      */
     private static void refusals(Consumer<Row> rows) throws Exception {
         try (Site site = new Site()) {

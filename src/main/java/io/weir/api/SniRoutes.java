@@ -12,8 +12,8 @@ import java.util.List;
 public interface SniRoutes {
 
     /**
-     * Adds a route. Throws RefusedException (DUPLICATE_ROUTE, INVALID_GROUP or NO_ROOM, or INVALID_ROUTE if the proxy
-     * does not listen on TCP).
+     * Adds a route. Throws RefusedException with the reason DUPLICATE_ROUTE, INVALID_GROUP, NO_ROOM or INVALID_ROUTE.
+     * INVALID_ROUTE means that the proxy does not listen on TCP.
      */
     void add(SniRoute route);
 

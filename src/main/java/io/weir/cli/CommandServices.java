@@ -51,8 +51,8 @@ public interface CommandServices {
     Configuration load(Path file);
 
     /**
-     * Like {@link #load}, but tolerates a missing, invalid or empty file of client addresses. The last good content of
-     * that file is used instead.
+     * Like {@link #load}, but tolerates an allow or deny list file that is missing, invalid or empty. The last good
+     * content of that file is used instead.
      */
     Configuration loadForStart(Path file);
 
@@ -68,7 +68,7 @@ public interface CommandServices {
     /** Whether a node with these settings would start from a stored configuration revision instead of its file. */
     boolean hasStoredRevision(Settings settings);
 
-    /** Returns the configuration to run: the stored revision with {@code :revisions}, else the file's ({@code own}). */
+    /** Returns the configuration to run: the stored revision if {@code :revisions} is on, otherwise {@code own}. */
     Desired served(Desired own, Path file);
 
     /**

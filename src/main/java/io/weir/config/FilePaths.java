@@ -23,8 +23,8 @@ public final class FilePaths {
     private FilePaths() {}
 
     /**
-     * Returns an error for each setting in which {@code wanted} names a different file or command than {@code running}.
-     * Going back to the default value is not an error.
+     * Returns an error for each file path or command that {@code wanted} adds or changes, compared with {@code
+     * running}. Resetting a path to its default is allowed.
      */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());
@@ -47,7 +47,7 @@ public final class FilePaths {
         return errors;
     }
 
-    /** Returns the value of every setting of type {@link Path}, by setting name. New settings need no change here. */
+    /** Returns the value of every setting of type {@link Path}, by name. New settings are found automatically. */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
         collect(SETTINGS, SettingsKeys.STRUCTURE, settings, found);

@@ -49,8 +49,8 @@ public final class RunConditions {
     }
 
     /**
-     * Refuses a cluster that has neither a keyring nor {@code :insecure}. The parser cannot make this check, because it
-     * must still accept published example files that have neither setting.
+     * Refuses a cluster that has neither a keyring nor {@code :insecure}. This check is not in the parser, because some
+     * published example files have neither setting and must still parse.
      */
     private static void requireKeyring(Cluster cluster, Lines lines, ConfigFindings findings) {
         boolean open = cluster.keyringFile().isEmpty() && !cluster.insecure();

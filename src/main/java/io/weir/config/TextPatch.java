@@ -187,8 +187,8 @@ final class TextPatch {
     }
 
     /**
-     * Shortens a tree for output: a target that has only an address and a port becomes a string, and the checksums of
-     * prefix lists are removed.
+     * Shortens a configuration tree for output. Writes a target as a string if it has only an address and a port, and
+     * omits the checksums of prefix lists.
      */
     static Object written(Object value) {
         if (value instanceof List<?> list) {

@@ -74,9 +74,9 @@ final class SourceNat {
     }
 
     /**
-     * Records whether a listener translates between IPv4 and IPv6. If one does, targets on this host also need a NAT
-     * source address. After a restart, call this for each existing listener before {@link #startRouting}. Otherwise
-     * that method would clear the NAT source address of those targets.
+     * Records whether a listener translates between IPv4 and IPv6. With such a listener, even targets on this host need
+     * a NAT source address. After a restart, call this for every existing listener before {@link #startRouting}, which
+     * would otherwise clear the source addresses of the local targets.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {

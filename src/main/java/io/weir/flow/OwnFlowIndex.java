@@ -18,7 +18,7 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** Flows that need a newer Weir feature, by kind. Checksums for an older peer omit the kinds that it lacks. */
+    /** The flows that older Weir versions may not support, by kind. A peer's checksums omit unsupported kinds. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** The factory for the values of {@link #special}. It is a field, to avoid allocating a lambda per flow. */
@@ -82,7 +82,7 @@ final class OwnFlowIndex {
         }
     }
 
-    /** Ends a table scan. Flows that were not seen during the scan are removed, as their close events were lost. */
+    /** Ends a table scan, and removes the flows that it did not find. Those flows' close events were lost. */
     void end() {
         special.values().forEach(ofKind -> ofKind.sweep(ALL));
         flows.sweep(ALL);

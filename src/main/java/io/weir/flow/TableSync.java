@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One scan of this node's flow table. It sends the flows to every peer that had requested them before the scan began.
- * The slowest peer sets the pace, but a peer that accepts nothing for five seconds is dropped from the scan. Each scan
- * also corrects the {@link OwnFlowIndex}.
+ * One scan of this node's flow table, which sends the flows to all peers that requested them before the scan began. The
+ * scan runs at the speed of the slowest peer. A peer that accepts no data for five seconds is excluded. Each scan also
+ * corrects the {@link OwnFlowIndex}.
  */
 final class TableSync implements AutoCloseable {
 

@@ -36,7 +36,6 @@ public final class KernelException extends RuntimeException {
         return errno;
     }
 
-    /** Returns the errno's symbolic name, such as EPERM. */
     public String errorName() {
         return Errno.of(errno).name();
     }

@@ -21,7 +21,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes per target-specific health check. This is large because a reload serializes all its defaults. */
+    /** The heap bytes for a health check defined on one target. A reload writes it out with all default values. */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
@@ -116,7 +116,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates the heap bytes to serialize a health check, at 10 per character and 4 characters per status code. */
+    /** Estimates the heap needed to serialize a health check: 10 bytes per character, and 40 per status code. */
     private static long written(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

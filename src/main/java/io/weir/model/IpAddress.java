@@ -123,7 +123,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         }
     }
 
-    /** Overridden to speed up map lookups. The record's generated method is ten times slower until JIT-compiled. */
+    /** Overridden to speed up map lookups. A record's default equals() is ten times slower until JIT-compiled. */
     @Override
     public boolean equals(Object other) {
         return this == other

@@ -31,8 +31,8 @@ public final class KeyFile {
     }
 
     /**
-     * Returns a key file's name for error messages. Users often enter the secret key instead of its file name, so the
-     * name is hidden unless the file or its directory exists, or the name has an extension.
+     * Returns a key file's name for error messages, or a placeholder if the name may be the secret key, entered by
+     * mistake. The name is shown only if it has an extension, or if the file or its directory exists.
      */
     public static String name(Path file) {
         Path folder = file.getParent();

@@ -4,8 +4,8 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * A way for an operator to select targets without giving address:port. It is an IP address without a port, a host name
- * with or without a port, or the name that the configuration gives to a target.
+ * Text with which an operator selects targets, as an alternative to address:port. It can be a bare IP address, a host
+ * name with an optional port, or a target's name from the configuration.
  */
 public record TargetName(String text) {
     /** Parses a name, and normalizes an IP address. Returns empty for an address with a port, and for invalid text. */

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backup targets of a group get traffic. Targets have four ranks, best first: primaries, backups,
- * primaries that were replaced in a failover, and backups that were replaced in a failover. If fewer than {@code
- * minTargets} primaries are available, traffic also goes to the next rank that has an available target.
+ * Decides which backup targets of a group get traffic. The ranks, best first, are primary, backup, replaced primary and
+ * replaced backup. A target is "replaced" if a backup took over from it and the proxy does not fail back. If fewer than
+ * {@code minTargets} primaries are available, the next rank with an available target gets traffic too.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -25,8 +25,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. It counts as unhealthy only if this node's own health checks have failed. A
-         * peer's report or a pending first check is not enough, because a failover may be permanent.
+         * Whether the target is available. Only a failed health check by this node makes it count as unhealthy. A
+         * peer's report or a pending first check does not, because switching to a backup target may be permanent.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();

@@ -30,7 +30,7 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** Whether the target stays out of use even if no other target is left. False for UNHEALTHY, for example. */
+    /** Whether this cause excludes a target even if no other target is left. False for UNHEALTHY, for example. */
     boolean isFirm() {
         return firm;
     }

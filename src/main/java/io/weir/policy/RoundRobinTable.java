@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 /** Builds the round-robin table. Each target gets slots in proportion to its weight, and they are evenly spaced. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of slots per target. The minimum exists because the data path's list of a group's targets gets
-     * only one entry per 16 table slots, and all targets must fit into it (see {@code bpf/select/members.h}).
+     * The minimum number of table slots per target. The data path also keeps a list of the table's targets, which has
+     * only one entry per 16 slots. A smaller table could make that list too short (see {@code bpf/select/members.h}).
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 
@@ -39,9 +39,9 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Fills the table so that each target's slots are evenly spaced. For example, the weights A=2 and B=1 give A B A.
-     * The slots are sorted by the key (i + phase) / weight, where i numbers the slots of one target. The phase keeps
-     * targets of equal weight apart: if there are n of them, the k-th has the phase (k + ½) / n.
+     * Fills the table so that each target's slots are evenly spaced. For example, the weights A=2 and B=1 give A B A. A
+     * target's i-th slot gets the sort key (i + phase) / weight. The phase is an offset that spreads out targets of
+     * equal weight: among n such targets, the k-th has the phase (k + ½) / n.
      *
      * @return for each slot, the position of its target in {@code weights}
      */

@@ -77,7 +77,7 @@ final class CheckConnection implements AutoCloseable {
         closeSocket();
     }
 
-    /** Connects to the target, with a PROXY header, via the VIP or over TLS if {@code probe} requires it. */
+    /** Connects to the target. Depending on {@code probe}, goes through the VIP, sends a PROXY header or uses TLS. */
     Socket stream(Probe probe) throws IOException {
         ClientPath way = probe.way();
         if (way.detour().isPresent()) {
@@ -100,9 +100,9 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the target's SYN-ACK without completing the handshake. MySQL and MariaDB would count a completed
-     * handshake as a failed login. With TCP_QUICKACK off, the kernel delays the handshake's final ACK by 200 ms. The
-     * socket is closed before then, so the target gets an RST instead.
+     * Waits for the target's SYN-ACK, but does not complete the handshake, which MySQL and MariaDB would count as a
+     * failed login. Turning TCP_QUICKACK off makes the kernel delay the final ACK by 200 ms. The socket is closed
+     * during that delay, so the target gets an RST instead of the ACK.
      */
     void halfOpen(Probe probe) throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);

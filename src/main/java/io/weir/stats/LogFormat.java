@@ -98,7 +98,7 @@ final class LogFormat {
         }
     }
 
-    /** Formats a log line as a JSON object, with the time in the format of RFC 3339. */
+    /** Formats a log line as a JSON object, with an RFC 3339 timestamp. */
     static String json(Sourced<Closed> sourced) {
         return json(Line.of(sourced));
     }

@@ -39,7 +39,7 @@ class DamagedFileTest {
     }
 
     @Test
-    void an_invalid_value_does_not_affect_the_other_keys() {
+    void an_invalid_admin_api_address_does_not_prevent_reading_the_port_and_api_key() {
         NodeLocation found = DamagedFile.location(FILE.replace("\"192.0.2.1\"", "true"));
         assertThat(found.adminApi().port()).isEqualTo(9000);
         assertThat(found.adminApi().apiKey()).contains("correct-{horse");

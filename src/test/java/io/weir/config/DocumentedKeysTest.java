@@ -15,8 +15,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Checks that the manual's configuration tables list every key that the code declares, in the same order. Each cell
- * must start with the text from the code, and may add more: {@code | key | meaning… | default; range… |}.
+ * Checks that the manual's configuration tables list every key that the code declares, in the same order. The code also
+ * defines each key's meaning, default and range. A table cell must start with that text, but may continue after it.
  */
 final class DocumentedKeysTest {
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Tests that example configurations that users may have copied from documentation still load unchanged. */
+/** Tests that published example configurations still load unchanged, because users may have copied them. */
 final class PublishedExamplesTest {
 
     private static final String NAME = ":name \"example\"";

@@ -40,7 +40,7 @@ class SizesTest {
     }
 
     @Test
-    void too_many_listeners_are_refused_before_they_are_created() {
+    void a_configuration_with_too_many_listeners_is_refused_before_the_listeners_are_created() {
         assertThatThrownBy(() -> ConfigFile.parse("{:proxies [" + proxy(1, 5000, 5000) + "]}", "weir.edn"))
                 .hasMessageStartingWith(
                         "weir.edn:1: proxies[0].listen: 50000000 listeners are too many: the data path holds 65536");
@@ -58,7 +58,7 @@ class SizesTest {
     }
 
     @Test
-    void the_file_size_limit_does_not_apply_to_a_configuration_that_weir_wrote(@TempDir Path directory)
+    void the_file_size_limit_does_not_apply_when_weir_reads_back_a_configuration_that_it_saved(@TempDir Path directory)
             throws IOException {
         Desired desired = inheriting("/".repeat(45_000));
         Path file = Files.writeString(directory.resolve("running.edn"), ConfigText.compact(desired));
@@ -67,7 +67,7 @@ class SizesTest {
     }
 
     @Test
-    void the_heap_estimate_counts_a_host_names_addresses_once_per_proxy_that_uses_the_name() {
+    void the_heap_estimate_counts_resolved_addresses_once_for_each_proxy_that_uses_the_host_name() {
         String proxy =
                 "{:name \"p%d\" :listen {:interfaces [\"eth0\"] :port %<d} :default-target {:host \"web\" :port 80}}";
         Desired desired = ConfigFile.parse("{:proxies " + many(100, proxy::formatted) + "}", "weir.edn");

@@ -87,7 +87,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void the_fragment_queue_veth_survives_restarts_is_recreated_if_deleted_and_is_removed_by_detach() throws Exception {
+    void the_veth_pair_for_queueing_fragments_is_kept_or_recreated_on_restart_and_removed_on_detach() throws Exception {
         String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
         String made = inside(() -> {
             open(settings).close();

@@ -69,7 +69,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void weir_ready_script_detects_attached_tc_filters() throws Exception {
+    void the_readiness_script_detects_attached_tc_filters() throws Exception {
         namespaces.connect("lb", "back", "peer", "eth1");
         Supplier<Boolean> isSeen = () ->
                 !Run.shell("cluster-config/weir-ready " + pins + " || true").contains("no data path is attached");

@@ -38,7 +38,7 @@ final class Site {
     private long tables;
     private long lives;
 
-    /** The seed of the simulated ECMP hash. The values 0 and 1 disable ECMP and send all packets to one node. */
+    /** Routes the packets: 0 or 1 sends all of them to one node, and a higher value seeds the simulated ECMP hash. */
     private int shuffle;
 
     /** A client's connection, as the client sees it. */
@@ -229,8 +229,7 @@ final class Site {
 
     /**
      * Picks a target for a new connection. Some TCP connections are simulated as SNI-routed, which gives them a TCP
-     * sequence offset. All SNI-routed connections get the same target, to test that replication also compares the
-     * offset.
+     * sequence offset. These all get the same target, so replication can tell them apart only by comparing the offset.
      */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP

@@ -99,7 +99,7 @@ class ExamplesTest {
         return site.serverV4(1);
     }
 
-    /** Opens a connection that a test may end. It uses its own proxy, so the counters of other tests do not change. */
+    /** Opens a connection through a separate proxy, so that ending it does not change the counters of other tests. */
     private static Conversation open() {
         try {
             Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, 82);
@@ -191,7 +191,7 @@ class ExamplesTest {
 
     @Test
     @Order(6)
-    void an_established_connection_keeps_its_server_when_a_source_route_is_added_and_removed() throws Exception {
+    void adding_and_removing_a_source_route_does_not_move_an_established_connection() throws Exception {
         SourceRoute.Source clients = new SourceRoute.Source.Prefix(Cidr.parse("192.0.2.0/24"));
         try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String own = established.ask();
@@ -282,7 +282,7 @@ class ExamplesTest {
 
     @Test
     @Order(10)
-    void a_health_status_that_a_node_broadcasts_also_applies_on_that_node() {
+    void broadcasting_the_health_of_a_target_also_changes_it_on_the_sending_node() {
         ClusterExample.print(lb);
         assertThat(lb.cluster().present()).containsExactly(new NodeId("lb-1"));
         assertThat(ClusterExample.synchronise(lb).isComplete()).isTrue();

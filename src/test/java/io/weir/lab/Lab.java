@@ -110,9 +110,7 @@ public final class Lab implements AutoCloseable {
         return guest;
     }
 
-    /**
-     * The numbers of registered resources, links and hosts at one moment. {@link #rollBack} removes any added later.
-     */
+    /** How many resources, links and hosts existed at one moment. {@link #rollBack} removes those added later. */
     record Checkpoint(int guests, int links, int hosts) {}
 
     Checkpoint checkpoint() {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Tests the state that two nodes in full NAT mode share: connection counts, persistence and the choice of a backup
- * target. Each test has its own proxies and servers. The tests are ordered, because the third kills the first node.
+ * target. Each test has its own proxies and servers. The order is fixed, because the third test kills the first node.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -115,7 +115,7 @@ class PairStateTest {
     /** The client simulates a failover by switching to the second node's address. */
     @Test
     @Order(3)
-    void both_nodes_share_session_persistence_and_the_switch_to_a_backup_target() throws IOException {
+    void both_nodes_agree_on_persistence_entries_and_on_whether_the_backup_target_is_active() throws IOException {
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(
                 server -> List.of(STORED, DATABASE).forEach(port -> Backend.start(server, server.role(), port)));
@@ -172,8 +172,8 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // The test gives the new node the same ID as its peer, so one of the two must leave the cluster. The newer node
-        // leaves only if their start times differ by more than 5 s. Otherwise the choice is random.
+        // The new node gets the same ID as its peer, so one of the two must leave the cluster. If their start times
+        // differ by more than 5 s, the newer node leaves. Otherwise the choice is random.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // The test gives the new node the ID of its peer, so it can never get in sync and must stay not ready.

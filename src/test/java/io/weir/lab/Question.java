@@ -89,7 +89,8 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
     }
 
     /**
-     * Returns a task that sends the request. The socket is created now, while this thread is in the host's namespace.
+     * Returns a task that sends the request. The socket is created before the task runs, because only the calling
+     * thread is known to be in the host's network namespace.
      */
     private Callable<String> tcp(InetAddress client, byte[] request, List<Closeable> open) throws IOException {
         Socket socket = new Socket();

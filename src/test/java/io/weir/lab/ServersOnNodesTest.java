@@ -176,8 +176,8 @@ class ServersOnNodesTest {
     }
 
     /**
-     * Moves the VIPs as VRRP would. Also changes the old master's routes, so that the replies of its local server go
-     * through the new master. NAT mode needs that.
+     * Moves the VIPs as VRRP would. In NAT mode, replies must pass through the master, so this also routes the replies
+     * of the server on the old master through the new master.
      */
     private void moveVips(Node from, Node to) {
         from.host().run("ip addr flush dev eth0 to %s; ip addr flush dev eth0 to %s".formatted(VIP.v4(), VIP.v6()));

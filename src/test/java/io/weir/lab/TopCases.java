@@ -21,7 +21,7 @@ abstract class TopCases {
         String session = "stty rows 9 cols 60; echo; echo before $(stty -g); " + top
                 + "; echo ended with $?; echo after $(stty -g)";
 
-        // the terminal buffers the keys until the program reads them
+        // The key presses "artbq" can be sent up front, because the terminal buffers them until "top" reads them.
         List<String> shown = control.site()
                 .balancer()
                 .run("printf artbq | TERM=xterm script -qec '" + session + "' /dev/null")

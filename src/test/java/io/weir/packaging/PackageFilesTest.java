@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the files that the program generates for the package: manual pages, and the bash completion, which the zsh
- * completion also uses.
+ * Tests the files that Weir generates for its package: the manual pages and the bash completion script. The zsh
+ * completion uses the bash script too.
  */
 class PackageFilesTest {
 

@@ -56,7 +56,10 @@ public final class DataPath implements AutoCloseable {
      */
     private static final int CHECKSUM_COMPLETE = 4;
 
-    /** The minimum output buffer size. With SNI routing, a short input packet can produce a full-sized segment. */
+    /**
+     * The minimum size of the output buffer. It is this large because SNI routing can turn a short input packet into a
+     * full-sized TCP segment.
+     */
     static final int LONGEST_MADE = 1600;
 
     private static final byte POISON = (byte) 0xa5;

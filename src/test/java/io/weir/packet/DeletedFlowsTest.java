@@ -23,7 +23,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_client_segment_on_a_deleted_flow_resets_both_client_and_target(Family family) {
+    void a_segment_from_the_client_of_a_deleted_flow_resets_both_ends(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);
@@ -87,7 +87,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void in_full_nat_a_target_segment_on_a_deleted_flow_resets_both_ends(Family family) {
+    void in_full_nat_a_segment_from_the_target_of_a_deleted_flow_resets_both_ends(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated connection = Translated.usual(story).connects();
@@ -100,7 +100,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_rst_for_a_deleted_flow_does_not_reach_a_new_connection_on_the_same_nat_port(Family family) {
+    void an_rst_for_a_deleted_flow_does_not_reach_a_new_connection_that_reuses_its_nat_port(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated first = Translated.usual(story).connects();

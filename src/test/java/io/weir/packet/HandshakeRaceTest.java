@@ -82,7 +82,7 @@ class HandshakeRaceTest extends SurroundedTest {
         other.get();
     }
 
-    /** Sends the frames in step with the other thread, as long as both threads are scheduled on a CPU. */
+    /** Sends the frames in lockstep with the other thread. Stops waiting for that thread after TIMEOUT. */
     private static void send(DataPath path, Hook hook, List<Arrival> arrivals, AtomicInteger ready) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int i = 0; i < arrivals.size(); i++) {

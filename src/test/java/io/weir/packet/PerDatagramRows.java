@@ -86,7 +86,7 @@ final class PerDatagramRows {
                             .limit(400)
                             .toList();
                     assertThat(reached).containsOnly(TARGET, OTHER_TARGET);
-                    // The mean is 100, and the bounds are seven standard deviations away from it.
+                    // OTHER_TARGET should get a quarter of the 400 datagrams. Allow seven standard deviations.
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(39, 161);
                     socket.hasRecords(2);
                 }),
@@ -98,8 +98,8 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // A datagram takes the slow path once its target's flow record is 0.25 s old. With this pause,
-                        // the low-weight target's record is usually that old, and the other target's record rarely is.
+                        // A datagram takes the slow path if its target's flow record was last renewed 0.25 s ago or
+                        // more. With this pause, that is common for OTHER_TARGET (1 slot in 10) and rare for TARGET.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);
@@ -374,8 +374,8 @@ final class PerDatagramRows {
                             Story story = socket.story();
                             story.exchange();
                             socket.uses(TURNS, OTHER_TARGET);
-                            // Any client's first datagram enables the fast path for the listener's port, so send one
-                            // from another source port.
+                            // The first datagram from any client enables the fast path for the whole listener port.
+                            // Send it from another source port, so that it does not touch the existing flow.
                             assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                                     .isEqualTo(OTHER_TARGET);
                             socket.reaches(OTHER_TARGET);

@@ -48,8 +48,8 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * The number of jiffies per second that the tests configure in the data path. The kernel's real rate is far lower,
-     * so the data path's clock almost stands still during a test. Tests age flows explicitly instead.
+     * The jiffies per second that the tests configure in the data path. Real jiffies tick far more slowly, so by this
+     * rate almost no time passes during a test. Tests age flows explicitly instead.
      */
     public static final int HZ = 1_000_000;
 

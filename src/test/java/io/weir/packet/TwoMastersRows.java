@@ -130,8 +130,9 @@ final class TwoMastersRows {
     }
 
     /**
-     * Returns a test case in which another host sends the given packet, and the data path must not take it for an
-     * address claim. To show this, the test checks that a later neighbour solicitation is still let through.
+     * Returns a test case in which another host sends the given packet. The data path must not conclude from this
+     * packet that the sender claims one of this host's addresses. The test verifies this by checking that a later
+     * neighbour solicitation still passes.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

@@ -41,7 +41,7 @@ class LeastConnectionsTest {
     }
 
     @Test
-    void a_target_that_is_added_again_starts_with_its_configured_weight() {
+    void a_target_that_is_removed_and_added_again_restarts_from_its_configured_weight() {
         LeastConnections uneven = LeastConnections.START;
         for (int i = 0; i < 20; i++) {
             uneven = uneven.after(loads("100/1 1/1"), true);

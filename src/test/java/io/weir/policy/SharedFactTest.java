@@ -128,7 +128,7 @@ class SharedFactTest {
             a manual open beats an automatic one     | 1 HELD 1  | 1 OPEN 2   | 1 HELD 1
             the later of two equal states wins      | 1 OPEN 1   | 1 OPEN 2   | 1 OPEN 2
             """)
-    void the_newer_circuit_breaker_state_wins_a_merge_and_an_open_wins_over_a_concurrent_close(
+    void a_merge_of_circuit_breaker_states_prefers_the_newer_epoch_and_then_the_open_state(
             String rule, String one, String other, String merged) {
         assertThat(SharedFact.merge(circuit(one), circuit(other))).isEqualTo(circuit(merged));
     }

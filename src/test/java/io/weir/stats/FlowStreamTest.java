@@ -110,7 +110,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void a_throwing_observer_and_a_closed_subscription_do_not_affect_others() throws Exception {
+    void subscribers_still_get_events_if_an_observer_throws_or_another_subscription_is_closed() throws Exception {
         Consumer<FlowEvent> broken = event -> {
             throw new IllegalStateException("broken");
         };

@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // With VRRP, the master's own count must include every connection. This matters because connection limits and
-        // admin commands on the master ignore the other nodes' counts. "counts" has one entry per node.
+        // With VRRP, the master alone must count every connection, because its connection limits and admin commands
+        // ignore the other nodes' counts. The list "counts" has one entry per node.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);
@@ -77,8 +77,9 @@ final class Counts {
     }
 
     /**
-     * Whether this connection must appear in Weir's count of open connections. It need not appear if it may have been
-     * lost, if it is about to be reset for being idle, or if its client has sent a FIN in direct server return mode.
+     * Whether this connection must appear in Weir's count of open connections. There are three exemptions: the
+     * connection may have been lost, an idle timeout is about to reset it, or it is half-closed in direct server return
+     * mode.
      */
     static boolean isCertain(History history, Connection connection) {
         return !history.mayBeLost(connection)

@@ -83,8 +83,8 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // A node normally uses the VIP as its NAT source address here. But just after a failover, the node may not have
-        // noticed that it holds the VIP, so its own host address is accepted too.
+        // If the listener has no configured address, the NAT source address is normally the VIP. Just after a failover,
+        // a node may not yet have noticed that it holds the VIP, so also accept the nodes' own addresses.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -93,7 +93,7 @@ record Judge(History history) {
         boolean isTranslated =
                 service.has(FULL_NAT) || service.has(HAIRPIN) && plan.client().net() == service.serverNet();
         boolean isCorrect = isTranslated && sources.contains(peer.getAddress())
-                // From the manual: "A target that has an address of this host itself sees the client, in every mode."
+                // A target on the load balancer's own host sees the client's address, in every mode.
                 || (!isTranslated || service.isOnNode(one.server)) && peer.equals(client);
         return when(!isCorrect, CLIENT_ADDRESS_IS_CORRECT, one, "; the server saw " + peer);
     }
@@ -147,9 +147,9 @@ record Judge(History history) {
 
     /**
      * Whether a connection respects session persistence: it must reach the same server as the client's previous
-     * connection, unless the pool of targets has changed. An active-active cluster gets some tolerance, because a node
-     * may not have learned of the previous connection yet. There, the server of any connection that began up to {@code
-     * REPLICATION_SECONDS} before the previous connection is accepted too.
+     * connection, unless the pool of targets has changed. In an active-active cluster, a node may not have learned of
+     * the previous connection yet. So in such a cluster, older connections count as "previous" too if they began at
+     * most {@code REPLICATION_SECONDS} before the latest one.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -171,13 +171,13 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Skip the clients that are listed in allow or deny files, because they may open their first connections
-        // concurrently. No persistence entry exists at that time, so those connections can reach different servers.
+        // Skip the test clients for the allow and deny files. They may open several first connections at once, before a
+        // persistence entry exists, so those connections can reach different servers.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
-        // UDP is exempt from the check of table-based persistence, because Weir stores a client's server in the table
-        // only after the UDP flow has lasted for some time.
+        // Table-based persistence is not checked for UDP, because Weir stores a client's server in the table only after
+        // the UDP flow has lasted for some time.
         return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) && one.plan.kind() != Kind.UDP;
     }
 
@@ -191,9 +191,9 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the pool of targets changed between the moments at which the two connections got their targets. Either
-     * connection may have got its target last. With SNI routing, a connection whose client sends nothing gets a target
-     * only after the node's wait for the TLS ClientHello has timed out.
+     * Whether the set of targets changed while the two connections were being assigned, so that their targets may
+     * differ. The period ends when both have a target. {@code before} can be the last to get one: with SNI routing, a
+     * silent client gets a target only when the wait for its TLS ClientHello times out.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

@@ -112,8 +112,8 @@ record NodeEvents(Site site, History history) {
     }
 
     /**
-     * Whether a connection depends on this node's host, because the host has the connection's client, server or NAT
-     * source address. A source address from {@code :source-networks} does not count, as BGP can route it to any node.
+     * Whether the connection's client, server or NAT source address is on this node's host. A source address from
+     * {@code :source-networks} does not count, because BGP can route it to any node.
      */
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
@@ -144,9 +144,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Flush the neighbour tables on only one side, the clients' or the servers', so that the two sides can end
-            // up using different VRRP masters. If both sides repeated their ARP requests, they would get the same
-            // replies and choose the same master.
+            // The test wants the clients and the servers to use different VRRP masters, so it flushes the neighbour
+            // tables of only one group. If both groups sent new ARP requests, they would get the same replies and
+            // choose the same master.
             site.network.flushNeighbourTables(site.scenario.seed() % 2 == 0);
             resolve = () -> vrrp.yieldTo(second);
         }

@@ -29,7 +29,7 @@ final class MonotonicCounts<K, S> {
         this.numbers = numbers;
     }
 
-    /** The counters of one target or proxy. Updating them in place keeps scrapes from creating long-lived garbage. */
+    /** The counters of one target or proxy. They are updated in place, so that scrapes create no long-lived garbage. */
     private static final class Account<S> {
 
         /** The accumulated counts from data path slots that were removed or reset. */

@@ -43,9 +43,9 @@ public final class RequestMemoryLimits {
     }
 
     /**
-     * Reserves heap for listing all targets.
+     * Reserves heap for a response that lists all targets.
      *
-     * @param afterChange whether the list answers a write request. Such lists have a separate heap budget
+     * @param afterChange whether it is the response to a write request; those responses have a separate heap budget
      */
     HeapShare.Lease rows(boolean afterChange) {
         long rows = snapshots.get().proxies().stream()

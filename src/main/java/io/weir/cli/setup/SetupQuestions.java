@@ -131,7 +131,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Any of the user's answers in "suspects" may be wrong. While the error repeats, ask for each in turn.
+            // Any answer in "suspects" may have caused the error. Each time the error recurs, ask for the next one.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -175,8 +175,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Whether to prompt for this value after an error. True if the user entered the value at a prompt. Once the user
-     * has answered any prompt, also true for the interface, unless it was given as an option.
+     * Whether to prompt for this value after an error. This is true for every value that the user entered at a prompt.
+     * It is also true for the interface, if no option set it and the user has answered at least one prompt.
      */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
@@ -211,7 +211,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** Creates the error for EOF on stdin. If the user answered no prompt, the error names a missing option. */
+    /** Creates the error for EOF on stdin. If no prompt was answered, it names the missing command-line option. */
     private CommandFailure unanswered(Question question) {
         Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
         return CommandFailure.usage("nothing was set up: "

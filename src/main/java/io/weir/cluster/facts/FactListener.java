@@ -23,9 +23,9 @@ public interface FactListener {
     /** Asks this node to check these targets again, because the peers' reports on their health are no longer valid. */
     void recheck(Set<ProxyTarget> targets);
 
-    /** Reports that the nodes have stopped sharing these kinds of target state. Discard earlier reports of them. */
+    /** Reports that the cluster no longer shares these kinds of target state. The listener should forget them. */
     void unshared(Set<Kind> kinds);
 
-    /** Reports which peers run the health checks of each target that this node skips. Replaces the last report. */
+    /** Reports the targets that peers health-check instead of this node, and which peers. Replaces the last report. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

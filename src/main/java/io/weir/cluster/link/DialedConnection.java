@@ -39,8 +39,8 @@ final class DialedConnection implements AutoCloseable {
     }
 
     /**
-     * Flushes the written frames. Also sends a keepalive request if frames were written since the last request.
-     * Requests are at least {@code everyMillis} apart, and only one is outstanding at a time.
+     * Flushes the written frames. If any frames were written since the last keepalive request, also sends a new one,
+     * provided that the last request has been answered and is at least {@code everyMillis} old.
      */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();

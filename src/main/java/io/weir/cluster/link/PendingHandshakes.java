@@ -90,7 +90,7 @@ final class PendingHandshakes {
         proven.remove(caller);
     }
 
-    /** Remembers a peer's address after a successful handshake. Connections from it then have a separate limit. */
+    /** Records the address of an authenticated peer. Handshakes from such addresses have their own limit. */
     synchronized void addPeer(InetAddress address) {
         if (peers.add(address) && peers.size() > KNOWN_ADDRESSES) {
             peers.remove(peers.iterator().next());

@@ -46,7 +46,7 @@ public interface Revisions {
 
     Result apply(Draft draft, boolean isDryRun);
 
-    /** Restores the named revision or, without a name, the newest revision whose text differs from the current one. */
+    /** Restores the named revision. The default is the newest revision whose text differs from the current text. */
     Result rollback(Optional<String> name, boolean isDryRun);
 
     /**

@@ -25,7 +25,7 @@ final class Draft {
      *
      * @param listeners every combination of the proxy's addresses, ports and protocols
      * @param options the proxy's configuration keys, except those derived from its server pools
-     * @param files the IP prefixes in each input file; the proxy can refer to a file instead of listing its prefixes
+     * @param files the imported files of IP prefixes with their contents; the proxy can refer to them by path
      */
     record Service(
             Directive origin,
@@ -81,9 +81,9 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, ::) on which the imported configuration uses this listener's ports;
-     * empty if the listener has a specific address. An IPv4-only port and a dual-stack port need separate proxies,
-     * because a Weir proxy serves the same address families on all its ports.
+     * For a wildcard listener, returns all wildcard addresses (0.0.0.0, ::) that are imported for its ports. For other
+     * listeners, returns an empty set. Listeners with different results need separate proxies, because a Weir proxy
+     * serves the same address families on all its ports.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         return !listener.address().isUnspecified()
@@ -212,8 +212,8 @@ final class Draft {
     }
 
     /**
-     * Returns the configuration keys that end a TCP connection after the given idle time. A time above Weir's maximum
-     * is lowered to the maximum. {@code :on-idle :reset} is then omitted, as it would reset connections too early.
+     * Returns the configuration keys that reset a TCP connection after the given idle time. If the time exceeds Weir's
+     * maximum timeout, uses that maximum and omits {@code :on-idle :reset}, which would reset connections too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

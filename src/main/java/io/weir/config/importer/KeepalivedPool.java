@@ -112,7 +112,7 @@ final class KeepalivedPool {
                 }
             }
             case "ops" -> {
-                // One-packet scheduling has no effect with the schedulers sh and mh, which hash by client socket.
+                // Ignore one-packet scheduling for the schedulers sh and mh: their hash keeps a client on one server.
                 if (last("lb_algo|lvs_sched")
                         .filter(scheduler -> Patterns.matches(scheduler.wordOr(1, ""), "sh|mh"))
                         .isEmpty()) {
@@ -293,7 +293,7 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** Converts keepalived's quorum (a minimum total weight) to :min-targets. Needs a backup (sorry_server). */
+    /** Converts keepalived's quorum (a minimum total weight) to :min-targets, if there is a sorry_server. */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .mapToInt(real -> real.all("weight")

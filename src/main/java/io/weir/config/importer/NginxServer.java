@@ -207,8 +207,8 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram. It does so with "proxy_requests 1", or with "proxy_responses 0"
-     * and no request limit, as each datagram then ends its session. Other values of these directives cause a warning.
+     * Whether nginx selects a server for each datagram. That is so if each datagram ends its session: either
+     * "proxy_requests" is 1, or it is unlimited and "proxy_responses" is 0. Warns about other values of the two.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {
@@ -303,7 +303,7 @@ final class NginxServer {
                 named -> named.getKey().below() ? -named.getKey().domain().length() : Integer.MIN_VALUE));
         RuleList<NginxServer> servers = new RuleList<>();
         byName.forEach(named -> servers.add(Condition.of(named.getKey()), named.getValue()));
-        // nginx checks allow and deny rules before it reads the server name, so the default server's rules apply.
+        // Use the default server's allow and deny rules, because nginx applies them before it reads the SNI name.
         return Routing.of(
                 listener,
                 keys,

@@ -64,7 +64,7 @@ final class Remarks {
         affects(about, effect);
     }
 
-    /** Records that a directive behaves differently in Weir, but adds no warning. */
+    /** Records how a directive behaves differently in Weir, without warning the user. */
     void affects(Directive about, Effect effect) {
         effects.add(Map.entry(about, effect));
     }

@@ -98,8 +98,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups consecutive HTTP status codes into ranges for output. Earlier Weir versions cannot parse ranges, so only
-     * long runs become ranges. A typical list then has no range and stays readable by those versions.
+     * Groups consecutive HTTP status codes into ranges for output. Short runs stay as single codes, because earlier
+     * Weir versions cannot parse ranges. This keeps a typical list of codes readable by those versions.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

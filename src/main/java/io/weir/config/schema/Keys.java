@@ -41,12 +41,12 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /** Returns a view for declaring keys. {@code needed} says whether changing those keys requires a restart. */
+    /** Returns a copy of this object that marks each key it declares as needing a restart or not. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /** Returns a view for declaring keys that are stored in a nested record. {@code part} gets the nested record. */
+    /** Returns a {@code Keys} for the fields of a record nested in R. {@code part} extracts that record from R. */
     public <P> Keys<P> part(Function<R, P> part) {
         Consumer<Key<R, ?>> outer = declared;
         return new Keys<>(
@@ -86,7 +86,7 @@ public final class Keys<R> {
         section.close();
     }
 
-    /** Declares one key. The last argument of each method gets the key's value from the record, for writing it out. */
+    /** Declares one key. Each method's {@code value} argument is the record's getter, used to write the key out. */
     public final class Declaration {
 
         private final String name;
@@ -120,8 +120,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key that inherits its default from another section. An explicit nil means "no value", and turns
-         * inheritance off. So the nil is kept when the configuration is written back.
+         * Reads a key that inherits its default from another section. An explicit nil means "no value" and disables
+         * that inheritance. Because nil differs from an omitted key, it is kept when the configuration is written back.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, value.andThen(Optional::of));

@@ -57,7 +57,7 @@ public final class NodeAbi {
         private Link() {}
     }
 
-    /** An interface whose listeners were removed. The data path stays attached until their connections end. */
+    /** An interface that has lost its listeners. The data path stays attached until the open connections end. */
     public static final class RetiringLink {
         public static final Layout LAYOUT = Layout.of("retiring_link");
         public static final Field INTERFACE = LAYOUT.field("interface");
@@ -80,7 +80,7 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC of a remote direct server return backend. Stored only if the VIP also has a backend on this host. */
+    /** The MAC of a direct server return backend on another host. Needed only if this host also serves the VIP. */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");

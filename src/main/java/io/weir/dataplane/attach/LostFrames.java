@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts redirected XDP frames that a NIC refused, and stops redirecting to that NIC. This needs a running Weir
- * process. Without one, the data path picks NICs only by the XDP features that their drivers last reported.
+ * Counts redirected XDP frames that a NIC refused, and stops redirects to that NIC. This works only while the Weir
+ * process runs. At other times, the data path relies on the XDP features that each driver last reported.
  */
 public final class LostFrames implements AutoCloseable {
 

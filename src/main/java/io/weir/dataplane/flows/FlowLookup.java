@@ -56,7 +56,7 @@ public final class FlowLookup {
         return Optional.empty();
     }
 
-    /** The port is compared first, because that rules out most records without allocating an object. */
+    /** Compares the client port first, because that rules out most records without allocating an object. */
     private boolean recordMatches(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
         return record.clientPort() == client.port()
                 && record.protocol() == protocol.number()

@@ -35,7 +35,7 @@ public record KernelRequirements(KernelVersion version, String architecture) {
                 : refusedProgram(refused));
     }
 
-    /** Returns a message that the kernel refuses a BPF program. Empty if a missing capability may be the cause. */
+    /** Returns an error message if the kernel rejected a BPF program, unless a missing capability may be the cause. */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Changes the sysctls that the data path needs, and restores them on detach. Several Weir instances can share a host:
- * each records the original values, and the last to detach restores them. Forwarding is enabled on each interface for
- * BPF route lookups, and {@code route_localnet} so that packets from other hosts can reach 127.0.0.0/8.
+ * Changes the sysctls that the data path needs, and restores them on detach. BPF route lookups need forwarding on each
+ * interface, and targets in 127.0.0.0/8 need {@code route_localnet} to be reachable from other hosts. Several Weir
+ * instances can share a host: each records the original values, and the last to detach restores them.
  */
 public final class Sysctls {
 
@@ -130,8 +130,9 @@ public final class Sysctls {
     }
 
     /**
-     * Creates an interface with forwarding on. For IPv6, the interface inherits the setting from {@code conf/default},
-     * because enabling it later would make the kernel drop all default routes learned from router advertisements.
+     * Creates an interface with forwarding enabled. For IPv6, temporarily sets {@code conf/default} so that the new
+     * interface inherits the setting. Enabling IPv6 forwarding on an existing interface would make the kernel drop all
+     * default routes learned from router advertisements.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostRecord.withHostLock(() -> {

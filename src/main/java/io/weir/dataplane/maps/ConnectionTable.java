@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  */
 final class ConnectionTable {
 
-    /** Clean up once this many proxies or targets were removed. A cleanup can take tens of milliseconds. */
+    /** The number of removed proxies and targets that triggers a cleanup, which can take tens of milliseconds. */
     private static final int GONE_BEFORE_A_WALK = 256;
 
     private final BpfMap connections;
@@ -25,7 +25,7 @@ final class ConnectionTable {
     private final Supplier<Set<Integer>> proxies;
     private final Supplier<Set<Integer>> targets;
 
-    /** Removed proxies and targets since the last cleanup. Starts at 1, as an earlier process may have left some. */
+    /** The number of removals since the last cleanup. Starts at 1, to clean up after the previous process too. */
     private int gone = 1;
 
     ConnectionTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {

@@ -48,14 +48,14 @@ final class SniTable {
     }
 
     /**
-     * Records that a listener was removed, so that the next SNI route change deletes the counters of removed proxies.
-     * One cleanup per configuration change is enough, because a change removes all listeners before any route.
+     * Records that a listener was removed. The next SNI route change then deletes the counters of removed proxies. One
+     * such cleanup covers a whole configuration change, because listeners are always removed before routes.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;
     }
 
-    /** Deletes the counters of removed proxies. Otherwise, after a restart, a new proxy could inherit them by ID. */
+    /** Deletes the counters of removed proxies, or a new proxy that reuses an ID after a restart would inherit them. */
     void forgetOrphans() {
         if (!mayHaveOrphans) {
             return;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable map that is split into 1,024 pieces by hash. A modified copy shares all unchanged pieces with the
- * original, so changing a map and comparing two versions both cost time in proportion to the size of the change.
+ * original. The cost of making such a copy, or of comparing it with the original, grows only with the change.
  */
 public final class SharedMap<K, V> extends AbstractMap<K, V> {
 
@@ -42,7 +42,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return edit.done();
     }
 
-    /** Returns the entries of {@code map}, minus the internal hash pieces that it shares with {@code other}. */
+    /** Returns a subset of {@code map} that contains at least all entries that differ from {@code other}. */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();

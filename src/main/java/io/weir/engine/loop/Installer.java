@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach, or detach if {@code wanted} is empty. The backoff delays only retries of the same request. */
+    /** A failed attach or detach ({@code wanted} is empty for a detach). A different request skips the backoff. */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -48,8 +48,8 @@ final class Installer {
     }
 
     /**
-     * Refuses to add SNI routes to a proxy that has none, if the kernel cannot load the SNI programs. The proxy would
-     * stop accepting connections. The check is skipped at startup, so that proxies without SNI routes can still run.
+     * Refuses a proxy's first SNI route if the kernel cannot load the SNI programs, because the proxy would then stop
+     * accepting connections. At startup the check is skipped, or one such proxy would block all the others.
      *
      * @throws RefusedException if the change is refused
      */
@@ -181,7 +181,6 @@ final class Installer {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Returns the error of an attach or detach that is still failing, if there is one. */
     Optional<String> hookError() {
         return hookFailures.values().stream().map(HookFailure::message).sorted().findFirst();
     }

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The engine's input queue. It holds up to 4,096 commands. Observations ({@link Fact}) of one type are merged. */
+/** The engine's input queue, for up to 4,096 commands. Queued {@link Fact} events of the same type are merged. */
 final class Mailbox {
 
     static final int CAPACITY = 4096;

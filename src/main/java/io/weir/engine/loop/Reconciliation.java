@@ -107,7 +107,10 @@ final class Reconciliation {
         }
     }
 
-    /** Applies events to the state. Peers' updates go first, so that their effects are not echoed back to peers. */
+    /**
+     * Applies events to the state. Peers are later sent all changes since the last {@code peerUpdates.begin()}. Events
+     * from peers are applied before that call, so their changes are not echoed back.
+     */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
@@ -168,7 +171,7 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            // Only the first batch may free idle targets. Its commands may reuse them, which makes "idle" stale.
+            // Only the first batch may free the idle targets, because its commands may start to use them again.
             Set<Integer> first = idle;
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
@@ -227,7 +230,7 @@ final class Reconciliation {
         return hookErrors;
     }
 
-    /** Whether a failure of these commands must restore the previous configuration, if there is one. */
+    /** Whether to restore the previous configuration if these commands fail. False if there is no previous one. */
     private static boolean mustRollBack(List<PendingCommand> commands, State before) {
         return before.isComplete() && commands.stream().anyMatch(command -> command.event() instanceof Event.Replace);
     }
@@ -244,7 +247,7 @@ final class Reconciliation {
         }
     }
 
-    /** Applies a batch of commands. If the batch fails, retries them one by one to refuse only the faulty ones. */
+    /** Applies a batch of commands. If that fails, applies them one by one, and refuses only the faulty ones. */
     private List<PendingCommand> accept(List<PendingCommand> commands, Installed installed, long now) {
         State next = state;
         List<PendingCommand> folded = new ArrayList<>();
@@ -294,9 +297,8 @@ final class Reconciliation {
     }
 
     /**
-     * Selects the attach errors that make a command fail. Errors are ignored on interfaces that Weir attaches to only
-     * because targets' replies arrive there. Those attachments are optional, because Weir can also translate a reply
-     * when it leaves the host.
+     * Selects the attach errors that make a command fail. An error is ignored if Weir needs the interface only to
+     * receive targets' replies. Attaching there is optional, because Weir can also translate a reply at egress.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -238,8 +238,8 @@ final class ProxyParts {
         }
 
         /**
-         * Plans a group. It gets Maglev tables only if {@code served} is true, meaning that a listener or route uses
-         * it. {@code same} tells whether {@code served} is unchanged since the plan {@code last}.
+         * Plans a target group. {@code served} means that a listener or route uses the group; only then does it get
+         * Maglev tables. {@code same} means that {@code served} had the same value in the previous plan, {@code last}.
          */
         private GroupPart group(
                 Group group,

@@ -8,7 +8,7 @@ import java.util.Set;
 /** Defines how long a freed id or table in the BPF maps must stay unused before it is allocated again. */
 public final class ReuseDelay {
 
-    /** The reuse delay for group ids and Maglev tables. A packet in flight uses them for only microseconds. */
+    /** How long a freed group id or Maglev table stays unused, so that packets in flight can finish with it. */
     static final long IN_FLIGHT_MS = 2_000;
 
     private static final Duration TARGET = Duration.ofSeconds(60);
@@ -29,7 +29,7 @@ public final class ReuseDelay {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /** Returns the unused target indices whose reuse delay has passed. Each can be freed once no flow refers to it. */
+    /** Returns the target indices that have been unused for the whole reuse delay. Flows may still refer to them. */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();

@@ -28,7 +28,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The verifier log's buffer size, the most that Linux 5.1 allows. Before 6.4, longer logs lose their end. */
+    /** The size of the verifier log buffer (Linux 5.1's maximum). Kernels before 6.4 cut off a longer log's end. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =
@@ -162,7 +162,6 @@ public final class BpfObject implements AutoCloseable {
                 NativeFunction.libbpfInt("bpf_program__set_autoload", ADDRESS, JAVA_BOOLEAN);
         private static final NativeFunction DESCRIPTOR = NativeFunction.libbpfInt("bpf_program__fd", ADDRESS);
 
-        /** Sets whether loading the object also loads this program. */
         public void autoload(boolean wanted) {
             SET_AUTOLOAD.check("setting autoload of program " + name, program, wanted);
         }

@@ -34,7 +34,6 @@ public record MapInfo(
     public static final int NO_PREALLOC = 1;
     public static final int MMAPABLE = 1 << 10;
 
-    /** Whether the map has a value for each possible CPU. */
     public boolean perCpu() {
         return type == PERCPU_HASH || type == PERCPU_ARRAY || type == LRU_PERCPU_HASH;
     }

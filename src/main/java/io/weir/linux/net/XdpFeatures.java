@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The XDP features that a network driver currently reports (Linux 6.3 or newer, linux/netdev.h). Most drivers accept
- * redirected frames, and report that feature, only while an XDP program is attached to the interface.
+ * The XDP features that a network driver currently reports (Linux 6.3 or newer, linux/netdev.h). They can change: most
+ * drivers support receiving redirected frames only while an XDP program is attached to the interface.
  *
  * @param bits the NETDEV_XDP_ACT_* flags
  */

@@ -18,7 +18,7 @@ public final class SourcePrefixes {
 
     private SourcePrefixes() {}
 
-    /** Returns the prefixes to announce: each NAT source address in {@code :source-networks}, then those networks. */
+    /** Returns the BGP prefixes: host routes to NAT source addresses in {@code :source-networks}, then the networks. */
     public static List<Cidr> of(Desired desired) {
         Settings settings = desired.settings();
         if (settings.sourceNetworks().isEmpty()) {

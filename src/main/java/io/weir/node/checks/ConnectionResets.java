@@ -42,7 +42,7 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** Each failed or removed target's connection count at the last flow scan. A higher count triggers a new scan. */
+    /** The connection count of each failed or removed target at the last scan. If it rises, flows are rescanned. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
     /** The failed targets that, at the previous check, still got new connections because no target was healthy. */
@@ -89,8 +89,8 @@ public final class ConnectionResets {
         serving.keySet().stream()
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
-        // If all targets have failed, they still get new connections as a last resort. Do not reset these last-resort
-        // connections until a healthy target is available again.
+        // If all targets have failed, they still get new connections as a last resort. A target in that state is
+        // "serving". Do not reset its connections until a healthy target is available again.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)

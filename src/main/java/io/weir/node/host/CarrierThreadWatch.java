@@ -6,10 +6,10 @@ import java.time.Duration;
 import jdk.management.VirtualThreadSchedulerMXBean;
 
 /**
- * Breaks deadlocks of virtual threads by adding carrier threads. A virtual thread keeps its carrier while it loads or
- * initializes a class (JEP 491), even if it waits for a lock. If all carriers wait in this way, and the lock's next
- * owner is a virtual thread without a carrier, no virtual thread runs again. With two CPUs, three health checks can
- * cause this deadlock.
+ * Breaks deadlocks of virtual threads by adding carrier threads. A virtual thread that loads or initializes a class is
+ * pinned to its carrier (JEP 491), even while it waits for a lock. Once all carriers are pinned like this, the virtual
+ * thread that should get the lock next cannot run, so all virtual threads hang. With two CPUs, three health checks are
+ * enough to cause this.
  *
  * <p>This class logs nothing and uses only JDK classes, because the deadlock can involve the lock of a jar file.
  */
@@ -55,8 +55,8 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a new carrier thread only if a new task finds its queue empty, or fills the queue. The queue
-        // is not empty, because the probe thread that check() started is still waiting. So fill it with empty tasks.
+        // The JDK starts a new carrier thread only when a submitted task finds the scheduler's queue empty or makes it
+        // full. The probe task from check() is still queued, so the only option is to fill the queue with no-op tasks.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

@@ -27,8 +27,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to poll the engine for new targets. Until the data path knows the interface of a new target, it handles
-     * that target's replies at TC egress instead of at ingress.
+     * How often to poll the engine for new targets. Until a poll has found the interface that leads to a new target,
+     * the data path handles the target's replies at TC egress instead of at ingress.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -51,7 +51,7 @@ public final class HostWatch implements AutoCloseable {
     private Map<Integer, Endpoint> polledTargets = Map.of();
     private int polls;
 
-    /** @param reported called with the current targets after each report to the engine; must not block */
+    /** @param reported a non-blocking callback that gets the current targets whenever the engine is sent an update */
     public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> reported) {
         this.engine = engine;
         this.host = host;
@@ -73,8 +73,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Runs {@code task} as soon as a host address is added or removed, without batching or waiting for the engine. A
-     * {@code :local} listener accepts traffic for a new address only once the data path has been told about it.
+     * Runs {@code task} as soon as a host address is added or removed, without batching. Speed matters, because a
+     * listener on all local addresses ({@code :local}) serves a new address only once the data path knows it.
      */
     public HostWatch onAddressChange(Runnable task) {
         scheduler.every("addresses", Duration.ofNanos(1), () -> {

@@ -24,7 +24,7 @@ public final class NextHopWatch implements AutoCloseable {
 
     private static final int POLL_SECONDS = 15;
 
-    /** The pause after a route scan, as a multiple of the scan's duration. Limits the CPU use with a million routes. */
+    /** The pause after a route scan, as a multiple of the scan's duration. Limits CPU use on huge routing tables. */
     private static final int PAUSE_FACTOR = 20;
 
     private static final long MIN_PAUSE_MS = 200;

@@ -125,7 +125,7 @@ public final class Obstacles {
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
-    /** Describes a remote target's replies. Conntrack never sees the requests, so it marks TCP replies invalid. */
+    /** Describes a remote target's replies. The requests bypass conntrack, so it classifies TCP replies as invalid. */
     private static RequiredTraffic fromRemoteTarget(String via, Listen listen, String to, Endpoint target) {
         return new RequiredTraffic(
                 "the replies of the target " + target + ", which the data path does not handle on " + via,
@@ -141,15 +141,15 @@ public final class Obstacles {
                         protocol.equals("tcp") ? "invalid" : "new"));
     }
 
-    /** Formats all of a target's ports for the suggested nft rule, although only the first port was checked. */
+    /** Formats a target's ports for the suggested nft rule. The firewall check itself uses only the first port. */
     private static String ports(Listen listen, Endpoint target) {
         String ports = target.hasPort() ? target.portText() : listen.portsText();
         return ports.contains(",") ? "{ " + ports + " }" : ports;
     }
 
     /**
-     * Returns advice if the firewall drops the traffic. A listener for both TCP and UDP counts as blocked only if both
-     * protocols are dropped, because its clients often use only one.
+     * Returns advice if the firewall drops the traffic. Clients of a listener for both TCP and UDP often use only one
+     * of the two, so such a listener counts as blocked only if both protocols are dropped.
      */
     private Optional<String> dropped(Listen listen, RequiredTraffic traffic) {
         Optional<String> chain = Optional.empty();

@@ -15,9 +15,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Finds the MAC addresses of remote servers, for direct server return without a tunnel. If this host is also a server
- * of the VIP, a balancer on a remote server may forward frames here. The data path recognizes these frames by their
- * source MAC, and does not balance them again. {@link NextHopWatch} keeps the servers' neighbour entries resolved.
+ * Finds the MAC addresses of remote servers, for direct server return without a tunnel. A remote server may run its own
+ * load balancer, which forwards frames to a server on this host. The data path must not balance those frames again, and
+ * recognizes them by their source MAC. {@link NextHopWatch} keeps the servers' neighbour entries resolved.
  */
 public final class ServerMacs {
 
@@ -26,8 +26,8 @@ public final class ServerMacs {
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
     /**
-     * The last known MAC of each server. The entry of a failed server is kept, because the server may recover while the
-     * Weir process is stopped, and nothing could add its MAC to the data path then.
+     * The last known MAC of each server, including failed servers. A failed server may recover while the Weir process
+     * is stopped, and the data path must then already have its MAC.
      */
     private final Map<IpAddress, byte[]> known = new HashMap<>();
 

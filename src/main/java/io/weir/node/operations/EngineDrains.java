@@ -42,7 +42,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         return ended.minimalCompletionStage();
     }
 
-    /** Makes a drain timeout at least 1 ms, because 0 is reserved for automatic drains after a switch to a backup. */
+    /** Rounds a drain timeout up to 1 ms, because 0 marks the automatic drain of a target replaced by a backup. */
     private static Duration aboveZero(Duration timeout) {
         return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
     }

@@ -25,7 +25,7 @@ public interface Probes {
     /** The peers that check a target instead of this node. */
     Set<NodeId> checkedBy(ProxyTarget target);
 
-    /** Checks a target now, even if it is assigned to other nodes. Returns empty if it has no health check. */
+    /** Checks a target now, even if peers normally check it. Returns empty if it has no health check. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target);
 
     /** Returns the DNS status of each host name that a target uses, sorted by name. */

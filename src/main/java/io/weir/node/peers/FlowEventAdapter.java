@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Passes the data path's flow events to flow replication. An event is skipped if its target index cannot be resolved to
- * an address any more. Replication finds such a flow in its next scan of the flow table.
+ * Passes the data path's flow events to flow replication. Skips an event if its target index no longer maps to an
+ * address. Replication still picks up the skipped flow in its next scan of the flow table.
  */
 public record FlowEventAdapter(FlowListener listener) implements FlowStream.Observer {
 

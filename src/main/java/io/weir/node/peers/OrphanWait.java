@@ -25,7 +25,7 @@ final class OrphanWait {
         this.ask = ask;
     }
 
-    /** Returns why the node must keep waiting, or empty once the wait has ended for good. Does not block. */
+    /** Returns why the starting node must keep waiting for its peers, or empty if the wait is over. Does not block. */
     Optional<String> obstacle() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();

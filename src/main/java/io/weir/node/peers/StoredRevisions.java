@@ -103,7 +103,7 @@ public record StoredRevisions(
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
                     .orElse(own);
-            // Embed the allow and deny lists without this node's name, so that all nodes build an identical revision.
+            // Embed the allow and deny lists. Do not record which node read them, so all nodes build the same revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -120,9 +120,9 @@ public record StoredRevisions(
     }
 
     /**
-     * Throws if the node would start with an older configuration revision than it ran last. The {@link RunRecord} file
-     * names the last revision that ran. If that file is missing, a newer but damaged revision counts as the last one.
-     * If that file is damaged, some revision must have run, so the node may not start without any revision.
+     * Throws if the node would start with an older configuration revision than the one it last ran. The {@link
+     * RunRecord} file names that revision. If the file is missing, a damaged revision newer than {@code start} is
+     * assumed to have run. If the file is unreadable, any revision is accepted, but starting with none is not.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -181,7 +181,7 @@ public record StoredRevisions(
         return Revision.of(Optional.empty(), origin, 0, List.of(), text);
     }
 
-    /** Parses a revision. {@code known} maps files to their allow or deny lists, which are then not read again. */
+    /** Parses a revision. {@code known} holds the allow and deny lists that are already loaded, by file path. */
     static Desired read(Revision revision, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
         return SharedText.read(revision.text(), "revision " + revision.header().number(), own, lists, known)
                 .runnable();

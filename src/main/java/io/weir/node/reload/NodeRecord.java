@@ -72,7 +72,7 @@ public final class NodeRecord {
 
     /**
      * Returns the pin path and admin API address of the running node that uses this configuration file. If no such node
-     * is found, reads both from the parts of the configuration file that are still valid.
+     * is running, reads the two values from the file itself, even if the file has errors.
      */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);

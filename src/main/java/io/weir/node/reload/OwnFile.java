@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A refused list update is retried only if it failed this quickly, which suggests a conflict with a peer. */
+    /** A refused update of the access lists is retried only within this time. A fast refusal suggests a conflict. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -78,8 +78,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether the file's proxies or cluster-wide settings were edited. They count as unedited if the file omits them,
-     * or if they match the previous file ({@code known}) or the running revision ({@code served}).
+     * Whether someone edited the proxies or cluster-wide settings in the file. False if the file omits them, or if they
+     * match those of the previous file ({@code known}) or of the running revision ({@code served}).
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
@@ -91,8 +91,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // First save the old allow and deny lists in a revision, so that a rollback can restore them. This is
-                // needed if an older Weir version wrote the current revision, which then lacks the lists.
+                // If an older Weir version wrote the current revision, it lacks the allow and deny lists. So first save
+                // the old lists in a revision, so that a rollback can restore them.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The configuration of a running node, as another process reads it. Secrets may be replaced by a placeholder. */
+/** A running node's configuration, as seen by another process. Secrets may be replaced by a placeholder. */
 public record RunningConfig(Desired desired, boolean showsSecrets) {
 
     /** The placeholder for each secret that the admin API hides. The configuration parser needs some value. */

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  */
 final class VipRoles {
 
-    /** Limits the memory use, because anyone who can write to the FIFO can report new VRRP instances. */
+    /** A cap on the tracked VRRP instances, because any writer to keepalived's notify FIFO can invent new ones. */
     private static final int MAX_INSTANCES = 256;
 
     private static final Pattern LINE =

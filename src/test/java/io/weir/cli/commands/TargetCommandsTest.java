@@ -120,7 +120,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_drain_command_returns_at_once_without_the_wait_option() throws IOException {
+    void without_the_wait_option_the_drain_command_returns_at_once() throws IOException {
         rig.active.set(1);
         JsonNode drains = json("drain", FIRST.toString(), "--timeout", "90", "--json");
 
@@ -133,7 +133,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void undraining_a_target_that_is_forced_down_suggests_releasing_the_override() {
+    void the_undrain_command_suggests_force_auto_if_the_target_was_forced_unhealthy() {
         assertThat(run("health", "web", "10.0.0.1:8080", "--force", "unhealthy"))
                 .isZero();
         assertThat(run("undrain", "10.0.0.1:8080")).isEqualTo(1);

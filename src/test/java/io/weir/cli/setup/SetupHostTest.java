@@ -32,7 +32,7 @@ class SetupHostTest {
     }
 
     @Test
-    void a_backup_has_the_same_bytes_and_permissions() throws IOException {
+    void the_backup_of_an_overwritten_file_has_its_original_bytes_and_permissions() throws IOException {
         byte[] latin = "# für auth_pass".getBytes(StandardCharsets.ISO_8859_1);
         Path file = Files.write(etc.resolve("keepalived.conf"), latin);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));

@@ -44,7 +44,7 @@ class HandshakeTest {
     }
 
     @Test
-    void if_both_sides_share_several_keys_the_clients_first_key_is_used() throws IOException {
+    void if_both_sides_share_several_keys_the_first_one_in_the_keyring_of_the_client_is_used() throws IOException {
         assertThat(Pair.of(Pair.keys(1, 2), Pair.keys(2, 1)).caller.key())
                 .isEqualTo(Pair.ONE.keys().getFirst().id());
     }

@@ -53,7 +53,7 @@ class LinkSecurityTest {
     }
 
     @Test
-    void peers_without_forward_secrecy_are_reported_and_are_disconnected_once_it_is_required() throws Exception {
+    void a_peer_without_forward_secrecy_is_reported_and_is_cut_off_if_the_node_starts_to_require_it() throws Exception {
         Links to = node("listener");
         try (Socket old = new Socket("127.0.0.1", to.port())) {
             FirstVersion caller = firstVersion(old);

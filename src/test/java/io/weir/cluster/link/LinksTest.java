@@ -200,7 +200,7 @@ class LinksTest {
     }
 
     @Test
-    void a_connection_that_is_closed_before_the_node_starts_is_not_counted_as_refused() throws IOException {
+    void a_connection_that_ends_before_the_node_begins_accepting_is_not_counted_as_refused() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),

@@ -40,7 +40,7 @@ class EffectsTest {
     }
 
     @Test
-    void the_estimate_of_moved_connections_counts_ipv6_targets_if_the_proxy_translates_ipv4_to_ipv6() {
+    void with_ipv4_to_ipv6_translation_the_estimate_of_moved_connections_includes_ipv6_targets() {
         Desired translated = fullNat("\"[2001:db8::1]:80\"");
 
         assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"[2001:db8::2]:80\""), Map.of()))

@@ -72,8 +72,8 @@ class RevisionFilesTest {
     }
 
     /**
-     * The file "running" records which configuration revision the node last ran. Weir pads this file, but must also be
-     * able to read it without padding, as this test writes it.
+     * The file "running" records which configuration revision the node last ran. Weir normally pads this file. The test
+     * writes it without padding, which Weir must also accept.
      */
     @Test
     void the_record_of_the_running_revision_is_readable_in_file_format_1() throws IOException {

@@ -25,7 +25,7 @@ class ExpiryTimerTest {
     }
 
     @Test
-    void temporary_errors_are_retried_with_backoff() {
+    void starting_the_timer_is_retried_with_backoff_after_temporary_errors() {
         answers.addAll(List.of(Errno.ENOMEM, Errno.EBUSY, Errno.EAGAIN));
         start();
         assertThat(attempts).isEqualTo(4);
@@ -33,7 +33,7 @@ class ExpiryTimerTest {
     }
 
     @Test
-    void a_permanent_error_in_starting_the_timer_is_thrown_without_a_retry() {
+    void starting_the_timer_fails_without_a_retry_if_the_error_is_permanent() {
         answers.add(Errno.EPERM);
         assertThatThrownBy(this::start)
                 .isInstanceOfSatisfying(
@@ -44,7 +44,7 @@ class ExpiryTimerTest {
     }
 
     @Test
-    void a_temporary_error_in_starting_the_timer_is_thrown_once_the_retries_are_used_up() {
+    void starting_the_timer_fails_if_a_temporary_error_persists_through_all_retries() {
         for (int i = 0; i < 100; i++) {
             answers.add(Errno.ENOMEM);
         }

@@ -105,7 +105,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_proxy_in_reject_mode_waits_for_its_own_health_check_even_if_a_peer_reports_a_healthy_target() {
+    void in_reject_mode_a_healthy_report_from_a_peer_does_not_replace_the_first_local_health_check() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
         assertThat(weights()).containsExactly(0, 0);
 
@@ -211,7 +211,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_proxy_keeps_using_its_targets_if_only_peers_report_that_all_of_them_are_down() {
+    void health_reports_from_peers_alone_cannot_take_all_targets_of_a_proxy_out_of_service() {
         healthy("web: eth0 80 reject" + TWO);
 
         reported(1, false, 1);
@@ -224,7 +224,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_health_check_that_fails_for_lack_of_a_local_route_is_not_reported_to_peers_as_a_failure() {
+    void peers_are_not_told_that_a_target_is_down_if_this_node_only_lacks_a_route_to_it() {
         withBreaker();
 
         foundNoRoute(1);
@@ -236,7 +236,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void an_open_circuit_breaker_is_reported_to_peers_only_if_failed_client_connections_opened_it() {
+    void a_circuit_breaker_opened_by_failed_client_connections_is_reported_to_peers_but_one_opened_by_checks_is_not() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));
@@ -274,7 +274,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void state_restored_at_startup_is_not_lost_if_the_engine_gets_it_together_with_the_first_configuration() {
+    void restored_target_state_is_applied_even_if_it_arrives_together_with_the_first_configuration() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

@@ -154,7 +154,7 @@ class StateStoreTest {
                 List.of(new Proxy("web", listen, group, List.of(), List.of(), false, Optional.empty())), settings);
     }
 
-    /** Returns a configuration with ten targets. Target n has port n, unless {@code first} gives the n-th port. */
+    /** Returns a configuration with ten targets on ports 1 to 10. {@code first} overrides the first few ports. */
     private static Desired ten(Settings settings, int... first) {
         return desired(
                 settings,
@@ -233,7 +233,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void saved_drains_are_discarded_if_a_new_data_path_uses_another_config_file_in_the_same_boot(
+    void saved_drains_are_discarded_only_if_a_fresh_data_path_starts_from_another_config_file_without_a_reboot(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
