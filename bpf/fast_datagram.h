@@ -13,14 +13,14 @@
 #include "fast_handshake.h"
 
 /*
- * How many datagrams per second leave the fast path, for each pair of client socket and target. The slow path then
- * renews the pair's flow record. It also ends any old flow that the socket had before :per-datagram was enabled.
+ * How often the flow record between a client socket and a target is renewed. Each renewal sends one datagram through
+ * the slow path. The slow path also ends any flow that the socket still has from before :per-datagram was enabled.
  */
 #define RENEWALS_A_SECOND 4
 
 /*
- * Packs the flow's fields that is_up_to_date() compares into a single word. Keeping a separate copy of each field would
- * exceed the BPF stack limit.
+ * Packs a flow's proxy, target, mode and source address number into one word, so that two flows can be compared as in
+ * is_up_to_date(). Separate copies of these fields would exceed the BPF stack limit.
  */
 static __always_inline __u64 record_summary(const struct flow *flow)
 {

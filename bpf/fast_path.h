@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Fast path for established flows, at XDP. It handles packets that change only their flow's timestamp and counters, and
- * whose next hop is cached. The result is the same as that of balance(), but the state stays in registers, because each
- * function here is inlined for one address family and one direction. Packets that may belong to a handshake are left to
- * fast_handshake.h.
+ * Fast path for established flows, at XDP. It handles a packet if the next hop is cached, and only the flow's timestamp
+ * and counters need an update. The result is the same as in the slow path, balance(). This code is faster because each
+ * function is inlined for one address family and one direction, which keeps the variables in registers. Packets that
+ * may belong to a handshake are left to fast_handshake.h.
  */
 #ifndef WEIR_FAST_PATH_H
 #define WEIR_FAST_PATH_H
@@ -25,12 +25,12 @@ enum fast_result {
 	FAST_DATAGRAM_V4 = -6, /* continue with forward_datagram_v4() */
 	FAST_DATAGRAM_V6 = -7, /* continue with forward_datagram_v6() */
 	FAST_FLOW = -8, /* run the fast path again, because forward_datagram() cannot handle the packet */
-	FAST_TAKE_PORT = -9, /* continue with balance() at STEP_TAKE_PORT */
+	FAST_TAKE_PORT = -9, /* continue with balance() at STEP_TAKE_PORT, to search for a NAT source port */
 };
 
 /*
- * The fast path can run twice for one packet. These flags make the second run skip the case (FAST_TRACE or
- * FAST_DATAGRAM_*) that the first run returned.
+ * The fast path may hand a packet to the tracing code (FAST_TRACE) or to the per-datagram code (FAST_DATAGRAM_*), and
+ * then run again for the same packet. These flags keep the second run from repeating that handover.
  */
 enum fast_skip {
 	SKIP_TRACE = 1,
@@ -38,8 +38,9 @@ enum fast_skip {
 };
 
 /*
- * Returns its argument, a constant. Use it for early returns. Without the barrier in here, the compiler loads the
- * constant into a register before it tests the condition, so every packet would pay for all these loads.
+ * Returns the constant "result" through a compiler barrier. Use this function for early returns. Without the barrier,
+ * the compiler loads each return value into a register before it tests whether to return. Packets that do not return
+ * early would then pay for all these loads.
  */
 static __always_inline int exit_with(int result)
 {

@@ -63,7 +63,7 @@ static __always_inline void traffic_add(struct flow_totals *traffic, enum direct
 	traffic->bytes[direction] += bytes;
 }
 
-/* Assigns a slot of struct target_counters to the proxy if the slot is free. Returns true on success. */
+/* Gives one of a target's slots for per-proxy counters to this proxy. Returns false if the slot is not free. */
 static __always_inline bool claim_slot(struct target_counters *counters, int slot, __u32 proxy)
 {
 	if (!counters || counters->proxies[slot])
@@ -112,14 +112,14 @@ static __always_inline void count_traffic(struct target_counters *counters, __u3
 		count_traffic_without_slot(proxy, target, direction, bytes);
 }
 
-/* The slow path of count_handshake(), for a proxy that has no slot in struct target_counters yet. */
+/* The slow path of count_handshake(), for a proxy that has no per-proxy counters in struct target_counters yet. */
 __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum handshake_event event)
 {
 	struct target_counters *counters = counters_of(target);
 	struct connection_counts *counts;
 	__u64 index = event;
 
-	barrier_var(index); /* keeps the bounds check and the array access on one register, for the verifier */
+	barrier_var(index); /* the verifier needs the bounds check and the array access to use one register */
 	if (index >= HANDSHAKE_EVENTS)
 		return 0;
 #pragma unroll
@@ -136,9 +136,9 @@ __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum hand
 }
 
 /*
- * Counts a handshake event twice: for the target, and for the pair of proxy and target. Circuit breakers use the counts
- * of the pair, because two proxies can reach different services on one target. That happens if the target has no
- * configured port, so that each connection keeps its destination port.
+ * Counts a handshake event in the target's total, and also in the target's counter for this proxy. Circuit breakers
+ * need the per-proxy counter, because a target without a configured port keeps each connection's destination port. Two
+ * proxies can therefore reach different services on the same target.
  */
 static __always_inline void count_handshake(struct target_counters *counters, __u32 proxy, __u32 target,
 					    enum handshake_event event)

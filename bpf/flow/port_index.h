@@ -21,7 +21,7 @@
 
 #define SLOT_BITS 4
 #define NO_SLOT -1
-#define PORT_VACANT (PORT_RESERVED - 1) /* a flow id that no flow has; it marks a slot as vacant */
+#define PORT_VACANT (PORT_RESERVED - 1) /* an invalid flow id, which marks a slot as vacant */
 
 union slot_word {
 	struct port_slot slot;
@@ -94,8 +94,8 @@ static __always_inline bool has_source(const struct flow *flow, const __be32 *vi
 }
 
 /*
- * Returns the position of the slot that is tried first for this key. A position has the set's index in its high bits,
- * and the slot's index in its low SLOT_BITS bits.
+ * Hashes a key to its preferred slot in the port index, and returns that slot's position. The index is divided into
+ * sets of slots. The low SLOT_BITS bits of a position select the slot within its set, and the high bits select the set.
  */
 static __always_inline __u32 port_home(const struct settings *settings, const struct port_key *key)
 {
@@ -201,9 +201,9 @@ __noinline int port_search(struct port_key *key)
 #define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
 /*
- * Returns the current time in units of TIME_WAIT_TICK_SECONDS. A slot stores this value in the low bits of its field
- * "rest" when its port enters TIME-WAIT. The value wraps after about two hours, so a long-unused port may briefly
- * appear to be in TIME-WAIT again.
+ * Returns the current time in units of TIME_WAIT_TICK_SECONDS. When a source NAT port enters TIME-WAIT on the target,
+ * this time is stored in the low bits of port_slot.rest. The value wraps after about two hours, so a long-unused port
+ * may briefly appear to be in TIME-WAIT again.
  */
 static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
@@ -257,8 +257,9 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves the slot at a position, and returns the position. "before" and "reservations" are the values of the slot and
- * of the set's counter that the caller has read. Returns NO_SLOT if another CPU has changed either since then.
+ * Reserves the slot at "position" for a port, and returns the position. "before" is the slot's content as the caller
+ * read it, and "reservations" is the set's reservation counter as the caller read it. Returns NO_SLOT if another CPU
+ * has changed the slot or the counter since then.
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)

@@ -32,7 +32,8 @@
 
 /*
  * Hashes a client's address and port to a bucket, a tag and a preferred position ("way") in the bucket. The Java class
- * FlowBuckets computes the same bucket. "salt" is 0, except for flows in FLOW_PER_DATAGRAM.
+ * FlowBuckets computes the same bucket. "salt" is extra input for the hash. It is 0 unless the flow's listener chooses
+ * a target for each UDP datagram (FLOW_PER_DATAGRAM).
  */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
 						  const __be32 *client, __be16 port, __u8 protocol)
@@ -75,8 +76,8 @@ static __always_inline __u64 way_of(__u32 id)
 }
 
 /*
- * Returns the even position at which an IPv6 record starts, given a position in the bucket or a flow id. The result is
- * clamped, so that the verifier accepts it as an index.
+ * Returns the first of the two bucket positions that an IPv6 record fills, which is always even. "way" is a position or
+ * a flow id. The result is clamped, so that the verifier accepts it as an index.
  */
 static __always_inline __u64 pair_of(__u32 way)
 {
@@ -100,8 +101,9 @@ static __always_inline struct flow *flow_at(__u32 id)
 }
 
 /*
- * Returns the IPv6 addresses of the flow at position "way". They are stored in the position after the flow's record.
- * Use the result only if the flow has an IPv6 address. For an IPv4 flow, the result points at an ordinary flow record.
+ * Returns the IPv6 addresses of the flow at position "way" in the bucket. They are stored in the next position, after
+ * the flow's record. Do not use the result for a flow that has only IPv4 addresses: it then points at an ordinary flow
+ * record.
  */
 static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
 {
@@ -166,9 +168,11 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Finds the positions in a bucket whose 16-bit hash tag equals "tag", and returns them as a bit set. Decode the set
- * with first_way(), because the bits are not in order: four tags are compared at once, so position 4*i+j becomes bit
- * 16*j+i. The set may contain a false positive, namely the position directly after a real match.
+ * Finds the positions in a bucket whose 16-bit hash tag equals "tag", and returns them as a bit set. The position
+ * directly after a real match may be in the set too, as a false positive.
+ *
+ * Four tags are compared at once, so the bits are not in order: position 4*i+j is bit 16*j+i. Use first_way() to decode
+ * the set.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -182,7 +186,7 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 
 		ways = ways >> 1 | ((differences - each) & ~differences & each << 15);
 	}
-	return ways >> 8 & 0x007f007f00ff00ffULL; /* drops the results for two fields that are not tags */
+	return ways >> 8 & 0x007f007f00ff00ffULL; /* the last two of the 32 compared fields are not tags */
 }
 
 /*

@@ -13,8 +13,9 @@
 #include "mode/splice.h"
 
 /*
- * Whether the fast path can continue this flow's handshake. The SYN-ACK and the ACK must need no rewriting besides
- * addresses and ports. Also, no special event may have been recorded in flow->answered since the SYN.
+ * Whether the fast path can continue this flow's handshake. There are two conditions. First, the SYN-ACK and the ACK
+ * must need only their addresses and ports rewritten. Second, flow->answered must still have its initial value. That
+ * field records handshake events, such as a refused SYN.
  */
 static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 {
@@ -31,7 +32,8 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 
 /*
  * Whether the fast path can handle this listener's SYNs. The fast path can only choose a target and a source port, and
- * create a flow record. The mask lists the supported flags, so any flag that is added later selects the slow path.
+ * create a flow record. The mask lists the listener flags that the fast path supports, so that a newly introduced flag
+ * selects the slow path by default.
  */
 static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
@@ -117,8 +119,8 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 	}
 	/*
 	 * A connection that was adopted mid-stream (this node never saw its SYN) cannot use full NAT or the PROXY
-	 * protocol. The reason is that this node knows neither its translated source port nor whether the target got
-	 * the PROXY header.
+	 * protocol. This node does not know which source NAT port the connection had, or whether the target got the
+	 * PROXY header.
 	 */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
@@ -267,8 +269,8 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 
 /*
  * Whether a client's packet on a half-open flow must be dropped because it could reach another client's connection.
- * Full NAT reuses source ports, so the target may still have an old connection on this flow's port. Only the target's
- * SYN-ACK rules that out.
+ * Full NAT reuses source ports, so the target may still have an old connection on this flow's port. The old connection
+ * is known to be gone only after the target has answered the new SYN with a SYN-ACK.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -315,9 +317,11 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. If the target has sent its own FIN too, it has closed the
- * connection, and the client's next SYN may replace the flow at once. For an SNI-routed (spliced) flow, the result is
- * always false, because such a flow may be replaced only after a complete handshake.
+ * Whether a target's packet acknowledges the client's FIN. Once the target has done so and has sent its own FIN, the
+ * connection is closed, and the client's next SYN may replace the flow.
+ *
+ * A SYN alone must never replace an SNI-routed (spliced) flow; only a complete handshake may. So this function returns
+ * false for spliced flows.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

@@ -44,8 +44,8 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 }
 
 /*
- * The fast path's version of mode_rewrite(), for a record in the flow table. For a full-NAT reply, it saves the map
- * lookup of the flow's source NAT address and port: they are the destination of the reply, so it reads them from there.
+ * The fast path's version of mode_rewrite(), for a record in the flow table. A full-NAT reply is addressed to the
+ * flow's source NAT address and port. This function reads them from the reply, which avoids a map lookup.
  */
 static __always_inline void mode_rewrite_fast(struct rewrite *rewrite, const struct flow *flow,
 					      const struct packet *packet, enum direction direction,
@@ -88,8 +88,9 @@ static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 }
 
 /*
- * Erases TCP options from a SYN: timestamps with MODE_NO_TIMESTAMPS, and Fast Open with the PROXY protocol. Fast Open
- * would let the client send data ahead of the PROXY header.
+ * Erases TCP options from a SYN. If the mode has MODE_NO_TIMESTAMPS, the timestamp option is erased. If the flow uses
+ * the PROXY protocol, the Fast Open option is erased, because it would let the client send data ahead of the PROXY
+ * header.
  */
 static __always_inline __u32 mode_translate_syn(hook_context *context, const struct packet *packet, __u8 mode)
 {
@@ -171,7 +172,7 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 
 	if (mode_keeps_addresses(scratch->rewrite.mode))
 		return !routed || mode_forward(context, scratch);
-	/* Skip the call if the mode does not need it: with return thunks, a call costs about 15 ns. */
+	/* Skip the call if possible. With Spectre mitigations (return thunks), a call costs about 15 ns. */
 	if (scratch->rewrite.mode & (MODE_SPLICED | MODE_PROXY | MODE_NO_TIMESTAMPS))
 		delta = mode_translate(context, scratch);
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
@@ -195,9 +196,11 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 }
 
 /*
- * Whether an ICMP error may report this path MTU to the target (if to_target is true) or to the client. A full-NAT
- * target is not sent an MTU below SHARED_MTU_MIN, because it would apply that MTU to all clients that share the source
- * address. MODE_CROSS_FAMILY is exempt, because the IPv6 side never goes below IPv6's minimum MTU.
+ * Whether an ICMP error may report this path MTU to the target (if to_target is true) or to the client. In full NAT,
+ * many clients share a source address, and the target would apply a small MTU to all of them. So a full-NAT target is
+ * never sent an MTU below SHARED_MTU_MIN.
+ *
+ * Flows that translate between IPv4 and IPv6 need no such limit, because IPv6 has its own minimum MTU.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Destination NAT. A client's packets get the target's address and port as their destination, and replies get the VIP's
- * address and port as their source. Both directions pass through this host, so a flow's state is tracked from both.
+ * address and port as their source. Both directions pass through this host, so the data path sees the whole connection
+ * and can track its state.
  */
 #ifndef WEIR_MODE_NAT_H
 #define WEIR_MODE_NAT_H
@@ -13,8 +14,8 @@
 /*
  * Whether a target's replies to this client would pass through the data path, as NAT requires.
  *
- * - A loopback client needs a loopback target. All their packets then pass through the loopback interface, even if the
- *   two addresses are equal.
+ * - If the client has a loopback address, the target must have one too. The two may be equal, because all packets then
+ *   pass through the loopback interface.
  * - Any other client must not have the target's address, or the target would deliver the replies to itself.
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
@@ -80,8 +81,8 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
  * Applies a client's packet to its half-open flow, and returns whether the packet confirms the flow.
  *
  * A TCP flow is confirmed when the client acknowledges the target's SYN-ACK. A client's RST may be forged, so it
- * removes the flow only during the handshake. A wrong removal is harmless then, because the client's retransmitted SYN
- * opens the flow again. An RST never removes a FLOW_GUEST flow, which is unconfirmed only because the table was full.
+ * removes the flow only during the handshake, when a retransmitted SYN can open the flow again. A flow in FLOW_GUEST is
+ * past its handshake, and is half open only because the table was full. An RST therefore does not remove it.
  *
  * UDP has no handshake that verifies the client's address. A UDP flow is confirmed by a datagram that follows a reply,
  * or by any datagram at least a second after the first. So neither a single query nor a flood of single datagrams

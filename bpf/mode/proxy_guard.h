@@ -9,15 +9,19 @@
  * client shifts its sequence and acknowledgment numbers by the same amount. Instead, a client's packet is forwarded
  * only while the target is certain to still have its socket:
  *
- *  after this event                 the socket may be gone    the client's packets that are blocked
- *  an RST                           at once                   all but RSTs, until the target sends again a second later
- *  both FINs, the client's first    at once (LAST-ACK)        those with data
- *  the target's FIN                 in a minute (FIN-WAIT-2)  all but RSTs and empty FINs, until the cookie has expired
- *  a takeover from a peer           at any time               all but RSTs, until the target has had time to answer
+ * - After an RST, the socket may be gone at once. The client's packets are blocked until the target shows that the
+ *   socket still exists, by sending a packet at least a second later.
+ * - If the client sent its FIN before the target did, the socket may be gone right after the target's FIN (LAST-ACK).
+ *   The client's packets with data are blocked.
+ * - A minute after the target's FIN, the socket may have timed out (FIN-WAIT-2). From then until the cookie expires,
+ *   the client's packets are blocked. FINs without data still pass.
+ * - After this node takes over a flow from a peer, the socket's state is unknown. The client's packets are blocked
+ *   until the target has had time to answer a probe.
  *
- * A blocked packet is replaced with a guard probe. This is an empty SYN-ACK, which the target answers with an ACK or an
- * RST (proxy/segment.h). So a connection survives a forged RST, and a client whose target has closed still gets its
- * RST. No rule can stop a packet that was forwarded just before the target aborts the connection.
+ * A client's RST is never blocked. A blocked packet is replaced with a guard probe. This is an empty SYN-ACK, which the
+ * target answers with an ACK or an RST (proxy/segment.h). So a connection survives a forged RST, and a client whose
+ * target has closed still gets its RST. No rule can stop a packet that was forwarded just before the target aborts the
+ * connection.
  *
  * Guard probes are unrelated to the endpoint probes of flow/probe.h, which user space sends for idle flows.
  */
@@ -57,8 +61,9 @@ static __always_inline bool may_be_closed(const struct flow *flow, bool has_data
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * FLOW_REOPENING means that the client has sent a new SYN from the same port. A new SYN ends the target's
-	 * TIME-WAIT state, so the target's old socket may be gone.
+	 * After both FINs, the target's socket may be gone if the target has acknowledged the client's FIN
+	 * (FLOW_CLOSED_BY_TARGET), or if that flag is unreliable. The socket may also be gone if the client has sent a
+	 * new SYN from the same port (FLOW_REOPENING), because a new SYN ends TIME-WAIT.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -122,9 +127,9 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether this node must still block the client's packets of a flow replicated from a peer. The connection may have
- * closed without this node's knowledge, if the peer died before reporting it. So this node first probes whether the
- * target still has the connection, and briefly waits for the answer. The first call starts the wait.
+ * Whether to keep blocking the client's packets on a flow that was replicated from a peer. The peer may have died
+ * before it could report that the connection had closed. So this node first probes whether the target still has the
+ * connection, and blocks the packets briefly while it waits for the answer. The first call starts the wait.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -145,10 +150,11 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 }
 
 /*
- * Whether a client's packet must be blocked because it could open a new connection at the target. This function handles
- * the flow in scratch->entry in two states: FLOW_SHADOWED (a replica of a peer's flow) and FLOW_GUEST (kept half open
- * because the table was full). For FLOW_GUEST it also records the client's FIN or RST, because no other code does so in
- * that state.
+ * Whether a client's packet must be blocked because it could open a new connection at the target. The flow in
+ * scratch->entry is in one of two states:
+ * - FLOW_SHADOWED: the flow is a replica of a peer's flow.
+ * - FLOW_GUEST: the flow is kept half open because the table was full. No other code records a client's FIN or RST in
+ *   this state, so this function does.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

@@ -10,8 +10,8 @@
 
 /*
  * Updates the copy of a flow that an upgrade has already moved to the new flow table. The copy gets the current idle
- * time, flags and state of the original in the old table. If the original has ended, the copy is ended too. No event is
- * sent for that, because the end would otherwise be reported twice.
+ * time, flags and state of the original in the old table. If the original has ended, the copy is ended too. The copy
+ * sends no close event then, because the connection's end would be reported twice.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
@@ -45,9 +45,10 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 }
 
 /*
- * Whether an upgrade can skip copying this flow. That is the case if the new table already has the flow, or has a newer
- * connection from the same client port. If the new table has an older connection from that port, this function ends it
- * and returns false.
+ * Whether an upgrade can skip copying this flow to the new flow table. The result depends on the connection that the
+ * new table has from the same client port:
+ * - If it is the same connection or a newer one, the result is true.
+ * - If it is an older connection, this function ends that connection and returns false.
  */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
@@ -114,9 +115,9 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * For UDP flows, the field "acknowledgment" doubles as target_checked, the time when the flow's target was last
-	 * checked. Some older Weir versions left that time unset, so set it here instead of copying it from the old
-	 * table.
+	 * In a UDP flow, the field "acknowledgment" shares its memory with target_checked, the time when the data path
+	 * last checked that the target is usable. Some older Weir versions left target_checked unset, so initialize it
+	 * here instead of copying it from the old table.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

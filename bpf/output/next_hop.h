@@ -135,9 +135,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether a packet's source will be an address of this host after the rewrite. Checks the own_addresses map first, and
- * then the routing table, because the map is not updated while the daemon is stopped. A route lookup cannot distinguish
- * a local address from an unroutable one, so both count as local.
+ * Whether a packet's source will be an address of this host after the rewrite. The own_addresses map is checked first.
+ * That map is not updated while the daemon is stopped, so the routing table is checked too. A route lookup cannot
+ * distinguish a local address from an unroutable one, so both count as local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

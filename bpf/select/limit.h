@@ -3,14 +3,17 @@
  * Rate limits for new connections, with a token bucket for each client and each target. A bucket is stored as a single
  * number, the time at which it will be full again, so CPUs can update it by compare-and-swap. This is the virtual
  * scheduling algorithm of ITU-T I.371, annex A. To avoid division and rounding, time is measured in jiffies multiplied
- * by the rate. In that unit a connection costs HZ, and a bucket's capacity is HZ times the burst.
+ * by the rate. In that unit, refilling one token takes HZ (the number of jiffies per second), and refilling an empty
+ * bucket takes HZ times the burst size.
  *
  * Only a new flow takes a token. A retransmission takes none, nor does a connection that is first seen mid-stream.
  *
  * An attacker can empty a client's bucket by forging SYNs from the client's address. The SETTINGS_PROVEN_* flags
  * prevent that: the token is then taken only when the handshake completes. A SYN is still refused if the bucket is
- * empty. A listener with SNI routes always takes the client's token when the handshake completes, before it buffers
- * the ClientHello.
+ * empty.
+ *
+ * With or without these flags, a listener with SNI routes takes the client's token when the handshake completes, before
+ * it buffers the ClientHello.
  */
 #ifndef WEIR_SELECT_LIMIT_H
 #define WEIR_SELECT_LIMIT_H
@@ -29,9 +32,10 @@ enum limit_action {
  * be full.
  *
  * Normally *full_at is at most "capacity" ahead of the clock. If it is further ahead, the rate must have been
- * reconfigured, and the bucket is reset to full. To avoid a false reset, read *full_at before the clock. If the clock
- * were read first, another CPU could advance *full_at between the two reads, to more than "capacity" ahead of the stale
- * clock value.
+ * reconfigured, and the bucket is reset to full.
+ *
+ * *full_at must be read before the clock. In the other order, another CPU could advance *full_at between the two reads.
+ * *full_at could then seem too far ahead of the stale clock value, and the bucket would be reset by mistake.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
@@ -92,8 +96,8 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 }
 
 /*
- * Whether a rate limit applies to this flow. If "source" is true, this refers to the per-client limit; otherwise to the
- * per-target limit. A limit that counts only completed handshakes does not apply to UDP.
+ * Whether the per-client rate limit (if "source" is true) or the per-target rate limit applies to this flow. A limit
+ * can be configured to count only completed TCP handshakes (SETTINGS_PROVEN_*). It then does not apply to UDP.
  */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {

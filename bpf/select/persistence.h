@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Session persistence by means of a table that binds each client to a server. An entry holds the server's address
- * instead of a target index, so that the entry is valid on all nodes and for the proxies of several ports.
- * flow/persistence.h writes the table.
+ * Session persistence by means of a table that binds each client to a server. An entry holds the server's IP address,
+ * because a target index is specific to one node and one port. All nodes, and proxies on different ports, can therefore
+ * share the entry. flow/persistence.h writes the table.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H
@@ -66,8 +66,8 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 /*
  * Returns a client's entry in a small cache, which remembers the target of a new client for one to two seconds. The
  * cache is needed because the persistence table learns of a client only when a handshake completes. Until then, the
- * cache keeps the client's parallel connections on one target, even with round robin or least connections. At worst, a
- * SYN flood evicts entries from this cache.
+ * cache keeps the client's parallel connections on one target, even if the algorithm is round robin or
+ * least-connections. A SYN flood can evict entries from this cache, but not from the persistence table.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {

@@ -129,10 +129,11 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment that has the addresses and ports of the connection in "hello", but the wrong sequence
- * numbers. The result depends on how far the connection has progressed. Until the target answers the SYN, the segment
- * is dropped. While the client's buffered bytes are being sent to the target, only an RST is dropped, because it would
- * end the new flow. After that, nothing is dropped.
+ * Whether to drop a segment whose addresses and ports match the connection in "hello", but whose sequence numbers do
+ * not. The result depends on the connection's stage:
+ * - Until the target answers the SYN, every such segment is dropped.
+ * - While the buffered bytes are replayed to the target, only an RST is dropped, because it would end the new flow.
+ * - After the replay, no segment is dropped.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -181,9 +182,9 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that a new SYN has arrived on this flow's ports. This segment has no valid SYN cookie,
-	 * so it belongs to the old connection. That connection is evidently still in use, so clear the flag. Keep the
-	 * flag if the old connection is closing, because its last segments may arrive after the new SYN.
+	 * FLOW_REOPENING means that a new SYN has arrived on this flow's ports. But this segment has no valid SYN
+	 * cookie, which shows that the old connection is still in use. So clear the flag. The segments of a closing
+	 * connection show nothing, because they may arrive after the new SYN; such a flow keeps the flag.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -225,8 +226,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes older flows with the new connection's addresses and ports, if they are half open or are replicas of a peer's
- * flow. If a replica remained, the target's next packet would match it, and this node would take over the old flow.
+ * Removes half-open flows and replicas of peers' flows that have the new connection's addresses and ports. A leftover
+ * replica would match the target's next packet, and this node would then take over the peer's old flow.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -285,9 +286,9 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Makes the entry's half-open flow time out now. Each retransmission to the target has restarted the flow's timeout, so
- * the flow would otherwise linger and delay a drain of the target. The flow stays in the table, because the expiry
- * timer must find it there to report the failed handshake.
+ * Makes the half-open flow in "entry" time out now. Each SYN retransmission has restarted its timeout, so the flow
+ * would otherwise linger and delay a drain of the target. The flow is not removed here, because the expiry timer must
+ * find it in the table to report the failed handshake.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

@@ -75,8 +75,8 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * Undo any move of the packet's start, which an IPv4/IPv6 translation in the previous run causes. The call to
-	 * bpf_xdp_adjust_head() is unconditional, so that the baseline measurement includes its cost too.
+	 * A previous run that translated between IPv4 and IPv6 has moved the packet's start, so move it back. The call
+	 * to bpf_xdp_adjust_head() is unconditional, so that the baseline measurement includes its cost too.
 	 *
 	 * The tail call below does not return, so a run cannot read its own output. Instead, each run records the NAT
 	 * source address and port from the previous run's output, which is still in the buffer.

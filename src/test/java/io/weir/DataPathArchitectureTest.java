@@ -118,7 +118,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void only_the_file_state_h_changes_the_state_of_an_existing_flow() {
+    void only_the_state_machine_header_changes_the_state_of_an_existing_flow() {
         assertThat(statesWritten("open_flow.h")).contains("FLOW_SYN_SENT");
         List<String> derived = SOURCES.keySet().stream()
                 .filter(file -> !file.equals("flow/state.h"))

@@ -174,7 +174,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_changed_keyring_is_reported_as_a_change() {
+    void a_reload_lists_a_changed_cluster_keyring_among_its_changes() {
         reload();
         Change other = new Change("settings.cluster.keyring", Optional.of("1"), Optional.of("1, 2"), false);
         keys = () -> new ClusterReload(Optional.of(other), () -> {});

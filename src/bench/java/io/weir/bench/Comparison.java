@@ -99,8 +99,8 @@ final class Comparison {
     }
 
     /**
-     * Returns one line of the comparison for each figure of this source tree. {@code own} and {@code other} hold the
-     * figures of the two checkouts, with one map per round.
+     * Formats the comparison, with one line for each measured value. {@code own} holds the working tree's results, and
+     * {@code other} those of the revision that it is compared with. Each has one map per benchmark round.
      */
     static List<String> lines(List<Map<Figure, Double>> own, List<Map<Figure, Double>> other) {
         return own.getFirst().keySet().stream()

@@ -77,7 +77,7 @@ final class AllowlistInput implements ObjectInput {
         return object;
     }
 
-    /** Reads an int. Outside membership records, an int is an element count, so it cannot exceed the bytes left. */
+    /** Reads an int. Except in membership records, ints are element counts, which must not exceed the bytes left. */
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();

@@ -155,7 +155,7 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && nth >= 2;
     }
 
-    /** Whether every int in a serialized {@code type} is a collection size. Deserialization validates such sizes. */
+    /** Whether all ints in the serialized form of {@code type} are collection sizes, which the reader must check. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

@@ -224,7 +224,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets a predicate that is true for a peer if this node has replicas of its flows that nobody has taken over. */
+    /** Sets the test for whether this node holds replicas of a peer's flows that no node has taken over yet. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

@@ -32,7 +32,7 @@ public final class DamagedFile {
     /** Salvages {@code :pin-path} and {@code :admin-api} from an invalid file; empty if the file is unreadable. */
     public static Optional<NodeLocation> location(Path file) {
         if (!Files.isRegularFile(file)) {
-            return Optional.empty(); // the file may be a pipe that the caller has already read
+            return Optional.empty(); // it may be a pipe, which cannot be read a second time
         }
         try (InputStream stream = Files.newInputStream(file)) {
             return Optional.of(location(SavedText.decodeLeniently(stream.readNBytes(ConfigFile.MAX_BYTES))));
@@ -100,7 +100,7 @@ public final class DamagedFile {
         return key < 0 ? List.of() : tokens.subList(key + 1, end(tokens, key + 1));
     }
 
-    /** Returns the index just after the value that starts at {@code begin}, or the list's size if it is unclosed. */
+    /** Returns the index after the value at {@code begin}. If a closing bracket is missing, returns the list size. */
     private static int end(List<String> tokens, int begin) {
         int depth = 0;
         for (int at = begin; at < tokens.size(); at++) {

@@ -35,8 +35,8 @@ import java.util.stream.Stream;
  *
  * @param node the node that read the file; empty if unknown
  * @param readAt when the file was read, in milliseconds since 1970; 0 if unknown
- * @param data the prefixes in Base64. Each prefix starts with one byte for the prefix length, plus 33 for IPv6. The
- *     significant bytes of the address follow
+ * @param data the prefixes in Base64. Each prefix is a length byte followed by the significant bytes of the address.
+ *     The length byte holds the prefix length for IPv4, and the prefix length plus 33 for IPv6
  */
 public record StoredList(Path file, String node, long readAt, long checksum, String data) {
 

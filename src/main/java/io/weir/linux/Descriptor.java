@@ -10,7 +10,6 @@ public final class Descriptor implements AutoCloseable {
         this.number = new AtomicInteger(number);
     }
 
-    /** @throws IllegalStateException if the descriptor is closed */
     public int number() {
         int open = number.get();
         if (open < 0) {

@@ -43,7 +43,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Extra fields of Listen, attached to its interface list. New record components would break the public API. */
+    /** Extra fields, stored inside the interface list because new record components would break the public API. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
@@ -66,7 +66,7 @@ public record Listen(
                 .filter(first -> hidden().furtherAddresses().stream().allMatch(other -> other.family() == first));
     }
 
-    /** Whether only this host's own addresses match. That is the default if the listener has no VIP or interfaces. */
+    /** Whether the listener accepts only this host's addresses. True by default if it names no VIP and no interface. */
     public boolean isLocal() {
         return address.isEmpty() && (hidden().isLocal() || interfaces.isEmpty());
     }
@@ -90,9 +90,8 @@ public record Listen(
     }
 
     /**
-     * Returns the interfaces to attach to. Unless they are configured, these are the interfaces whose subnets contain
-     * the VIPs. For a listener on all host addresses, or a VIP outside all subnets, every interface with an address is
-     * used.
+     * Returns the interfaces to attach to. If none are configured, returns the interfaces whose subnets contain the
+     * VIPs. If the listener has no VIP, or a VIP is outside all subnets, returns all interfaces that have an address.
      *
      * @param networks the subnets of the host's interfaces, by interface name
      */
@@ -142,7 +141,7 @@ public record Listen(
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }
 
-    /** Counts this listener's BPF map entries: one per protocol, port range and VIP (or interface, without VIPs). */
+    /** Counts this listener's BPF map entries: protocols × port ranges × VIPs. Without VIPs, interfaces count. */
     public long listeners() {
         return Math.max(1L, address.isPresent() ? addresses().size() : interfaces.size())
                 * ports.size()

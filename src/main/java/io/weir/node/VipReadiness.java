@@ -38,7 +38,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout for entering standby. It is long enough for a new peer to sync and for three keepalived polls. */
+    /** The timeout for entering standby. In this time, a new peer can sync and keepalived can poll three times. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -52,7 +52,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private volatile boolean isStandby;
 
-    /** True while this node asks its peers to take over. Prevents two nodes from entering standby at the same time. */
+    /** True while this node prepares for standby. Peers see it as unavailable, so they cannot enter standby too. */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {
@@ -79,7 +79,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         node.outages().poll();
     }
 
-    /** Returns what startup still waits for (the peers' state or the first health checks), or empty if it is over. */
+    /** Returns what startup still waits for: the peers' state or the first health checks. Empty after startup. */
     private Optional<String> starting() {
         return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
     }

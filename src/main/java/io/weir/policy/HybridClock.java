@@ -4,10 +4,11 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back. Received
- * timestamps advance it, unless they are far in the future, which indicates a wrong clock. To overwrite a value that
- * has such a timestamp, {@link #after} returns an even later one, but does not advance this clock. The wrong time
- * therefore does not spread to other values.
+ * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back. A timestamp
+ * from a peer advances it too.
+ *
+ * <p>A timestamp far in the future comes from a wrong clock. It does not advance this clock, so the wrong time cannot
+ * spread. A value with such a timestamp can still be overwritten: {@link #after} returns an even later timestamp.
  *
  * @param time the last time that was sent or received
  */

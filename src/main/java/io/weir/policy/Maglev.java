@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  */
 public final class Maglev {
 
-    /** The maximum number of rounds for filling the table. More rounds are fairer to small targets, but slower. */
+    /** The maximum number of rounds for filling the table. More rounds are fairer to low weights, but slower. */
     private static final int MAX_ROUNDS = 1024;
 
     private Maglev() {}
@@ -118,7 +118,7 @@ public final class Maglev {
             long[] bits = taken;
             int back = skip[place] - size;
             while ((bits[slot >> 6] >>> slot & 1) != 0) {
-                // Advance by skip modulo size. An "if" for the wrap-around would be mispredicted half of the time.
+                // slot = (slot + skip) % size, without a branch, which would be mispredicted half of the time.
                 slot += back;
                 slot += slot >> 31 & size;
             }

@@ -18,12 +18,12 @@ import java.util.stream.Stream;
 
 /**
  * The hosts file, parsed as the C library does (hosts(5)): a line has an address, a name and aliases, and {@code #}
- * begins a comment. Names are case-insensitive, and get the addresses of all their lines. A change applies to the next
- * lookup.
+ * begins a comment. Names are case-insensitive. A name that appears on several lines has all of their addresses. A
+ * change to the file takes effect at the next lookup.
  */
 final class HostsFile {
 
-    /** A file modified within this time is not cached, because a second change could leave its timestamp the same. */
+    /** The file is not cached for this long after a change, as a second change could get the same timestamp. */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;

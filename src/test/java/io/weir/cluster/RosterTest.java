@@ -64,7 +64,7 @@ class RosterTest {
     }
 
     @Test
-    void a_cluster_connection_through_a_vip_is_refused_if_it_reaches_a_node_that_is_already_a_member() {
+    void connecting_to_an_existing_cluster_member_again_through_a_vip_is_refused() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);

@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests how Weir handles XDP programs that the verifier refuses. They read a packet without a bounds check. */
+/** Tests how Weir handles an XDP program that the verifier refuses. The test's programs lack a packet bounds check. */
 @KernelTest
 class RefusedProgramTest {
 

@@ -22,7 +22,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
-        /** Connections opened in the last 0.1 s before the measurement started, or later but before the failover. */
+        /** Connections opened from 0.1 s before the measurement started until the failover. */
         YOUNGEST
     }
 
@@ -82,7 +82,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
      * @param attempts the number of connection attempts
      * @param failed how many attempts did not establish a connection
      * @param broken how many established connections were reset, were closed early, or received wrong bytes
-     * @param refusedMillis the time between the first and the last attempt whose first SYN was not answered
+     * @param refusedMillis the length of the period in which the first SYNs of connection attempts went unanswered
      * @param slowestMillis the time taken by the slowest successful connection
      */
     public record Fresh(long attempts, long failed, long broken, double refusedMillis, double slowestMillis) {}

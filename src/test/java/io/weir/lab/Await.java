@@ -43,8 +43,8 @@ public final class Await {
             if (waited > timeout.toNanos()) {
                 throw new AssertionError("timed out after " + timeout.toSeconds() + " s waiting until " + what.get());
             }
-            // Poll less often as time passes. Many conditions start a process, which takes CPU time from the awaited
-            // work.
+            // Poll less often as time passes. Checking a condition often starts a process, which takes CPU time away
+            // from the work that the test is waiting for.
             LockSupport.parkNanos(Math.clamp(waited / 8, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));
         }
     }

@@ -50,8 +50,8 @@ class ChangeStormTest {
     private static final int FIRST_CLIENT_PORT = 10_000;
 
     /**
-     * The number of client ports. The number is small on purpose: a port is then reused for a connection to another
-     * listener while the data path still has the port's previous flow.
+     * The number of client ports. It is small on purpose, to force port reuse. A port then connects to a second
+     * listener while the data path still has the flow of its previous connection.
      */
     private static final int CLIENT_PORTS = 2_000;
 

@@ -96,7 +96,7 @@ abstract class FragmentationCases {
 
     @ParameterizedTest
     @EnumSource
-    void no_large_datagram_without_df_is_lost(Direction direction) throws IOException {
+    void large_datagrams_without_the_dont_fragment_flag_all_arrive(Direction direction) throws IOException {
         Host client = client(direction);
         try (Datagrams udp = client.withoutDontFragment(() -> Datagrams.open(client, Site.VIP_V4, direction.port))) {
             for (int bytes : List.of(1440, 1372, 1373, 1401, 1472, 1473, 9000, 60_000)) {
@@ -140,7 +140,7 @@ abstract class FragmentationCases {
     /** Runs last, because tracing switches packets to a slower code path, which other tests must not use. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void trace_does_not_name_the_target_as_the_destination_of_a_fragmented_reply() throws IOException {
+    void the_trace_line_for_a_fragmented_reply_shows_no_translated_destination() throws IOException {
         int port = Direction.TO_THE_CLIENT.port;
         try (Datagrams udp = narrow.withoutDontFragment(() -> Datagrams.open(narrow, Site.VIP_V4, port))) {
             Program trace = office.weir.trace("--proxy", "p" + port);

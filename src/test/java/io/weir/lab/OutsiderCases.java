@@ -65,7 +65,7 @@ abstract class OutsiderCases {
     }
 
     @Test
-    void an_unprivileged_user_cannot_read_pins_or_the_access_log_or_take_locks() throws Exception {
+    void an_unprivileged_user_cannot_open_the_pinned_maps_or_the_lock_files_or_the_access_log() throws Exception {
         assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
         Await.until("the connection is in the log", () -> log.toFile().length() > 0);
 

@@ -79,7 +79,7 @@ class PathMtuTest {
     private static final Subnet CLIENTS = SUBNETS.getFirst();
     private static final Subnet SERVERS = SUBNETS.getLast();
 
-    /** The VIPs of the full NAT proxies. The next constant holds their NAT source addresses. */
+    /** The VIPs of the full NAT proxies. {@link #SOURCE} holds the NAT source addresses of these proxies. */
     private static final Office.At FULL_NAT = Office.SPARE;
 
     private static final Office.At SOURCE =

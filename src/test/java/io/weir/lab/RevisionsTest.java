@@ -238,7 +238,7 @@ class RevisionsTest {
 
     @Test
     @Order(9)
-    void an_unconfirmed_change_is_reverted_even_if_a_host_name_of_the_earlier_revision_no_longer_resolves()
+    void an_automatic_rollback_succeeds_even_if_a_restored_host_name_no_longer_resolves()
             throws IOException {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 gone.test\n");
         assertThat(apply(PROXIES.replace("192.0.2.21:80", "gone.test:80"), "")).contains("active on 2 nodes");
@@ -294,7 +294,7 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void without_revisions_an_api_change_is_reported_as_unsaved_and_as_differing_from_the_peer() {
+    void with_revisions_disabled_an_api_change_raises_the_config_unsaved_and_config_differs_alerts() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

@@ -85,7 +85,7 @@ abstract class ScrapeCases {
     }
 
     @Test
-    void counters_match_client_traffic_during_the_traffic_and_after_a_restart() {
+    void counters_match_the_client_traffic_both_under_load_and_after_a_restart() {
         AtomicInteger scrapes = new AtomicInteger();
         CompletableFuture<SortedMap<String, Integer>> traffic = CompletableFuture.supplyAsync(() -> connect(scrapes));
         watch(traffic, scrapes);

@@ -19,8 +19,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that the BPF programs stay well below the verifier's limits of 512 bytes of stack and 8 call frames. The
- * margin allows for new code and other compilers. The calculation follows {@code check_max_stack_depth} of Linux 6.1.
- * Taking the address of a callback counts as calling it. This overestimates the stack use of timer callbacks.
+ * margin allows for new code and other compilers. The calculation follows {@code check_max_stack_depth} of Linux 6.1. A
+ * function that takes the address of a callback counts as calling it. That is an overestimate for timer callbacks,
+ * which run later.
  */
 class CallDepthTest {
 

@@ -35,8 +35,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for translating TCP and UDP between IPv4 and IPv6 (RFC 7915). The address family with which a case runs is
- * the client's.
+ * Test cases for translating TCP and UDP between IPv4 and IPv6 (RFC 7915). Each case runs with an address family. The
+ * client uses that family, and the target uses the other one.
  */
 final class CrossFamilyRows {
 

@@ -54,7 +54,7 @@ class FlowRaceTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void during_a_race_every_forwarded_packet_is_fully_rewritten_and_goes_to_the_right_target(Family family) {
+    void packets_racing_on_two_cpus_are_fully_rewritten_and_go_to_the_right_target(Family family) {
         System.out.println("flow race: seed " + seed);
         withDataPath(Row.ROOMY, path -> {
             path.install(setup(family));
@@ -166,7 +166,8 @@ class FlowRaceTest extends SurroundedTest {
 
     /**
      * Lets two threads send SYNs into the same empty bucket of the flow table, and repeats this for many rounds.
-     * Returns a histogram that maps a number of half-open flows to the number of rounds that ended with that many.
+     * Returns a histogram: each key is a count of half-open flows, and its value is how many rounds ended with that
+     * count.
      *
      * @param apart the difference between the first client ports of the two threads; 0 makes both send the same SYNs
      */

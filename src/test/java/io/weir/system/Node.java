@@ -110,9 +110,9 @@ final class Node {
     }
 
     /**
-     * Returns a weir command line that uses the node's own /etc/hosts, /etc/resolv.conf and /run/weir. A real host has
-     * its own CPUs. To approximate that on a busy machine, setsid starts a new session, which gets its own fair share
-     * of CPU time from the scheduler.
+     * Returns a weir command line that uses the node's own /etc/hosts, /etc/resolv.conf and /run/weir. The command runs
+     * under setsid, because the scheduler gives each session its own fair share of CPU time. On a busy machine, this
+     * approximates a real host with its own CPUs.
      */
     private String[] words(String... arguments) {
         List<String> words = new ArrayList<>(List.of(
@@ -157,7 +157,7 @@ final class Node {
         });
     }
 
-    /** Waits until the node is ready or has exited. Returns empty if it is ready. */
+    /** Waits until the node is ready or has exited. Returns its exit status and output, or empty if it is ready. */
     Optional<Program.End> awaitStartOrEnd() {
         Program process = processes.getLast();
         OPERATIONS_SUCCEED.await(

@@ -84,9 +84,9 @@ public final class SystemTestCommand implements Callable<Integer> {
     }
 
     /**
-     * Generates the scenario for a seed. The option {@code --against} tests an earlier Weir version, so the scenario
-     * then omits newer configuration keys. Unless {@code --accidents} is given, it then also omits the faults that are
-     * injected into files and configuration revisions, because injecting them needs newer commands.
+     * Generates the scenario for a seed. With {@code --against}, the scenario runs on an earlier Weir version, so it
+     * omits newer configuration keys. It also omits faults in files and configuration revisions, because injecting
+     * those needs newer commands. The option {@code --accidents} adds these faults back.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class RunTest {
 
     @Test
-    void a_half_created_namespace_does_not_change_the_output_of_ip_link() {
+    void a_half_created_network_namespace_adds_no_error_line_to_the_captured_output_of_ip_link() {
         String output = Run.command("unshare", "--mount", "--net", "sh", "-ec", """
                 mount -t tmpfs none /run
                 ip netns add peer

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 /**
  * Metrics of the node itself: version, interfaces, algorithm, host names, reloads, VRRP roles, problems and heap.
  *
- * @param resolved whether a host name's last DNS lookup found addresses; empty if it is not looked up regularly
+ * @param resolved whether a host name's last DNS lookup found addresses; empty for names without periodic lookups
  */
 record NodeMetrics(
         String version,

@@ -156,7 +156,7 @@ final class Schemas {
         return reference(name);
     }
 
-    /** Returns a record's schema name: its class name without "View", unless a predefined schema has that name. */
+    /** Returns a record's schema name. The suffix "View" is dropped if no predefined schema has the shorter name. */
     private String name(Class<?> view) {
         String shown = view.getSimpleName().replaceFirst("View$", "");
         return written.containsKey(shown) ? view.getSimpleName() : shown;

@@ -123,7 +123,6 @@ public final class Request implements AutoCloseable {
         }
     }
 
-    /** A boolean query parameter; false by default. */
     boolean flag(String name) {
         String value = query(name).orElse("false");
         if (!value.equals("true") && !value.equals("false")) {
@@ -132,7 +131,6 @@ public final class Request implements AutoCloseable {
         return value.equals("true");
     }
 
-    /** @throws HttpError if the query parameter is not an integer from min to max */
     Optional<Integer> wholeQuery(String name, int min, int max) {
         return query(name).map(text -> {
             int number = text.matches("0|[1-9][0-9]{0,8}") ? Integer.parseInt(text) : min - 1;

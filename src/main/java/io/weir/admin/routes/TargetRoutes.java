@@ -117,7 +117,6 @@ record TargetRoutes(ManagedNode node) {
         return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, node));
     }
 
-    /** Parses a target's address and port. Throws {@link HttpError} if the text is invalid. */
     static Endpoint target(String text) {
         try {
             return Endpoint.parseTarget(text);

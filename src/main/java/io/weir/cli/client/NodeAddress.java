@@ -79,8 +79,11 @@ public record NodeAddress(
 
     /**
      * Finds the node that uses a configuration file. Errors in the file only cause a warning, because operators must
-     * still be able to reach the running node. A missing file is an error, so that a mistyped path cannot select
-     * another node. The exceptions are that the user also gave a URL, or that a node was started with the missing file.
+     * still be able to reach the running node.
+     *
+     * @param isExplicit whether the user also gave a URL
+     * @throws CommandFailure if the file is missing, no URL was given, and no node was started with the file. This
+     *     keeps a mistyped path from selecting another node
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
@@ -156,7 +159,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // omit the cause: a user may have given the key as the path
+        } catch (NoSuchFileException missing) { // omit the cause, whose path may be a misplaced secret key
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(
@@ -182,7 +185,6 @@ public record NodeAddress(
         }
     }
 
-    /** Explains why a request did not reach the node. */
     CommandFailure unreachable(IOException failed) {
         return new CommandFailure(ExitCode.UNREACHABLE, "cannot reach the node at " + url + ": " + why(failed), failed);
     }

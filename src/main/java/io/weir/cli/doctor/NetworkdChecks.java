@@ -30,7 +30,7 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
     /**
-     * Warns if systemd-networkd may remove the address when it restarts.
+     * Warns if a restart of systemd-networkd may remove the address.
      *
      * @param isManagedByKeepalived whether keepalived adds the address; if so, networkd must not add it too
      */

@@ -37,9 +37,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. A reply to a source
-     * address that this host's NAT has changed does not count, because it does not test the backend's route to the
-     * client.
+     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. If this host's NAT has
+     * changed the probe's source address, the reply does not count, because it did not use the route to the client.
      */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
@@ -58,9 +57,9 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Finds out how backends route their replies to clients. A normal connection cannot show that, because replies to
-     * this host's own address arrive through any gateway. So this method sends SYNs with spoofed client addresses, and
-     * captures the replies on all interfaces.
+     * Finds out how backends route their replies to clients. A normal connection cannot show that, because its replies
+     * are addressed to this host, and arrive even if the backend uses another gateway. So this method sends SYNs with
+     * spoofed client addresses, and captures the replies on all interfaces.
      *
      * @param probes maps each probe to the interface that leads to its backend. The reply is expected there.
      * @return the interfaces on which each probe's reply arrived; probes without a reply are absent

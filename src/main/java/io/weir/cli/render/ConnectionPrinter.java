@@ -117,7 +117,7 @@ public final class ConnectionPrinter {
 
     private List<String[]> cells(List<ConnectionView> rows) {
         columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
-        vip.visible = !proxy.visible; // show the VIP if proxy names are unknown, as they are in the BPF maps
+        vip.visible = !proxy.visible; // rows read from the BPF maps have no proxy name, so show their VIP
         Column[] wanted = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
         List<String[]> lines = new ArrayList<>();
         if (!Arrays.equals(wanted, shown)) {

@@ -17,12 +17,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** Lists this node's check results, open circuit breakers and drains, for sending to peers once sharing is enabled. */
+/** Collects the check results, open circuit breakers and drains that this node sends to peers when sharing starts. */
 final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** Lists this node's target state of the given kinds, omitting drains and open circuit breakers already shared. */
+    /** Lists this node's target state of these kinds. Skips drains and open circuits that the cluster already has. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -61,8 +61,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuit breakers and health overrides to facts for sharing with peers. Each
-     * fact gets the oldest possible timestamp, so that a cancellation made on any peer takes precedence.
+     * Converts the operator's drains, open circuit breakers and health overrides to updates for peers. Each update gets
+     * the oldest possible timestamp. The newest update wins, so a cancellation made on any peer overrides it.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

@@ -41,7 +41,6 @@ final class FactReader {
         return version == FactWriter.BASE_VERSION || version == FactWriter.EXTENDED_VERSION;
     }
 
-    /** @throws Frames.MalformedException if the frame is invalid */
     static FactFrame read(byte[] frame) {
         require(frame.length <= FactWriter.MAX_FRAME_BYTES + 1_000, "frame is too long");
         return Frames.parse(frame, in -> new FactReader(in).frame());

@@ -90,9 +90,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Whether to send a check result to peers. A failure is sent unless this node has already reported it. A success is
-     * sent only if the cluster has a failure report, and either that report is no longer trusted or this node's
-     * previous check failed. So a newly started node cannot overrule a live peer with its first check.
+     * Whether to send a check result to peers. A failure is sent unless this node has already reported the same error.
+     *
+     * <p>A success is sent only to cancel a failure report. Either the report must no longer be trusted, or this node's
+     * previous check must have failed. So the first check of a newly started node cannot overrule a live peer.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,

@@ -41,7 +41,7 @@ record NginxReader(Draft draft, Path main) {
         private final String text;
         private int at;
         private int line = 1;
-        /** Whether the reader is inside an http block, which is not imported, so its includes are skipped. */
+        /** Whether the reader is inside an http block. Weir does not import these blocks, and skips their includes. */
         private boolean isInHttp;
 
         Text(Path file, List<String> lines) {

@@ -40,9 +40,11 @@ final class TargetsText {
     }
 
     /**
-     * Returns the health check keys that all targets share, to be written once on the proxy. If the targets differ in
-     * :type, :send, :expect, :steps or :command, only timing keys are returned, because a target that sets :type
-     * inherits none of the other four. The interval and the timeout are returned together or not at all.
+     * Returns the health check keys that all targets share, so that they can be written once on the proxy. The interval
+     * and the timeout are shared together or not at all.
+     *
+     * <p>A target that sets its own :type does not inherit :send, :expect, :steps or :command. So if the targets differ
+     * in any of these five keys, only the timing keys are shared.
      */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());

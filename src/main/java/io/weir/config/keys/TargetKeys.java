@@ -53,7 +53,7 @@ public final class TargetKeys {
 
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /** Writes targets and their JSON schema. To parse a target, use {@link #read}, which knows the proxy's defaults. */
+    /** Used to write a target and its JSON schema. To parse one, use {@link #read}, which applies proxy defaults. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())
@@ -115,7 +115,7 @@ public final class TargetKeys {
         return Optional.of(new Value(new Edn.Table(entries, line), value.path(), value.findings()));
     }
 
-    /** Parses one target. {@code listener} has the proxy's listening ports, or is empty if there is only one port. */
+    /** Parses one target. {@code listener} holds the proxy's ports if it listens on several, and is empty otherwise. */
     static Draft read(Keys<Member> member, Kind<HealthCheck> healthCheck, List<PortRange> listener) {
         Keys<Target> keys = member.part(Member::target);
         Optional<Integer> port = port(keys, listener);
@@ -173,7 +173,7 @@ public final class TargetKeys {
         return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
-    /** Reads a target's port. A range equal to the listener's port range is allowed, and keeps each packet's port. */
+    /** Reads a target's port. The listener's own port range is also allowed: each connection then keeps its port. */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!CommonKinds.isRange(value)) {
             return PORT.read(value);

@@ -17,7 +17,6 @@ public final class JsonSchema {
         return schema;
     }
 
-    /** Returns the schema of an object that has no other properties. */
     public static Map<String, Object> object(Map<String, Object> properties, List<String> required) {
         return type("object", "properties", properties, "required", required, "additionalProperties", false);
     }

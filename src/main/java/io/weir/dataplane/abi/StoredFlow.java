@@ -168,7 +168,7 @@ public final class StoredFlow {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
-    /** Returns the TCP sequence translation of an SNI-routed flow. Other flows have {@code scales} 0, and get empty. */
+    /** Returns the TCP sequence translation of an SNI-routed flow. Empty for other flows, whose scales are 0. */
     public static Optional<Flow.Splice> splice(int offset, int scales) {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }

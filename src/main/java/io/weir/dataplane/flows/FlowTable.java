@@ -99,7 +99,7 @@ public final class FlowTable {
         });
     }
 
-    /** Returns the source addresses that flows use for NAT or tunnels, as keys of the BPF map {@code sources}. */
+    /** Returns the keys, in the BPF map {@code sources}, of the source addresses that flows use for NAT or tunnels. */
     public static Set<Integer> sourceNumbers(BpfMap table) {
         Set<Integer> numbers = new HashSet<>();
         walkRecords(table, stored -> {

@@ -157,7 +157,8 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Tries to load a program. If the kernel cannot run it, returns the cause and a remedy (cached); else empty.
+     * Tries to load a program. Returns empty on success. If the kernel lacks a feature that the program needs, returns
+     * the cause and a remedy, and caches that result.
      *
      * @throws KernelException if loading fails for another reason, such as lack of memory
      */
@@ -312,7 +313,7 @@ public final class BpfObjects implements AutoCloseable {
             }
         }
 
-        /** Closes the program after its load has ended. The caller may then close the maps that the load uses. */
+        /** Waits for loading to finish, and closes the program. Only then may the caller close the program's maps. */
         @Override
         public void close() {
             if (loaded.handle((_, failed) -> failed == null).join()) {

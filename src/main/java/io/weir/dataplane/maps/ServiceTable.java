@@ -99,7 +99,7 @@ final class ServiceTable {
         return found;
     }
 
-    /** Returns the source NAT addresses that listeners use, as their keys in the BPF map {@code sources}. */
+    /** Returns the keys, in the BPF map {@code sources}, of the source NAT addresses that listeners use. */
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
         List.of(services, ranges)
@@ -213,7 +213,7 @@ final class ServiceTable {
         return struct;
     }
 
-    /** Ignores unknown bits, which a later version may have left in the map. */
+    /** Decodes a listener's flags. Ignores unknown bits, which a newer Weir version may have left in the map. */
     private static Set<Flag> flags(int bits) {
         Set<Flag> flags = EnumSet.allOf(Flag.class);
         flags.removeIf(flag -> (bits & flag.bit()) == 0);

@@ -43,7 +43,7 @@ public final class SettingsTable implements AutoCloseable {
      * Writes the settings that the data path needs before its first packet.
      *
      * @param buckets the flow table's actual number of buckets. If it differs from {@code sizes.buckets()}, the table
-     *     was created for another connection limit, so the limits already in the map are kept
+     *     was created for a different :max-connections, and the settings keep the limits that fit that table
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -69,8 +69,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the number of flows at which new UDP flows are no longer confirmed, and so remain evictable. Above two
-     * thirds of this number, the data path also stops keeping idle flows beyond their timeout.
+     * Sets the flow count at which the table is nearly full. New UDP flows then stay unconfirmed, so they can be
+     * evicted. From two thirds of this count, idle flows are removed at their timeout instead of being kept longer.
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
@@ -204,7 +204,7 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * @param special a bit mask of the interfaces for which the data path must consult the map {@code links}
+     * @param special a bit mask of the interfaces that strip VLAN tags or are bond members; see the map {@code links}
      * @param slots a cache of the map {@code local_macs}, indexed by {@link NodeAbi#localMacSlot}
      */
     void writeLinks(int special, long[] slots) {

@@ -31,8 +31,8 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // If checks have stopped (empty change), drop the old result. Keep UNKNOWN, as the target may have been
-            // re-added and be waiting for its first check.
+            // An empty change means that the target is no longer checked, so drop its result. An UNKNOWN result stays,
+            // because the target may have been added again and be waiting for its first check.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -142,8 +142,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is known to be down. A failure that only a peer has reported does not count. Otherwise this
-     * node's next passing check would look like a recovery, and would needlessly trigger slow start.
+     * Whether the target is known to be down. A failure that only a peer has reported is ignored here. If it counted,
+     * this node's next passing check would look like a recovery, and would needlessly trigger slow start.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

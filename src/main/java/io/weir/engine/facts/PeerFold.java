@@ -31,7 +31,7 @@ final class PeerFold {
                 case HEALTH -> HealthFold.withoutReports(next, now);
                 case CIRCUIT -> withoutPeerCircuits(next, update.self());
                 case DRAIN -> withoutPeerDrains(next, update.self(), now);
-                case FORCED -> next; // no change here, because FactExchange cancels the peers' health overrides
+                case FORCED -> next; // nothing to do: FactExchange itself cancels the peers' health overrides
             };
         }
         Set<ProxyTarget> present = ConfiguredTargets.of(next.desired().get(), next.observed());

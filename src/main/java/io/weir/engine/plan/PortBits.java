@@ -3,7 +3,7 @@ package io.weir.engine.plan;
 import io.weir.model.Protocol;
 import java.util.Set;
 
-/** Flags that mark a port as a listener's or a target's: {@code enum port_bit} in {@code bpf/abi/service.h}. */
+/** Flags that show whether listeners or targets use a port. See {@code enum port_bit} in {@code bpf/abi/service.h}. */
 public final class PortBits {
 
     public static final int LISTENER_TCP = 1;

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether the hash that selects a target covers only the client's address. A proxy with a persistence table also
-     * hashes this way, so that a new client's parallel connections reach one target before its table entry exists.
+     * Whether the target is selected by a hash of the client's address alone. This also applies to a hashing proxy with
+     * a persistence table: a new client has no table entry yet, but its parallel connections must reach one target.
      *
      * @param isPersistent whether the target group sets {@code :session-persistence}
      */

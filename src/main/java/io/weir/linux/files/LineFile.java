@@ -35,7 +35,6 @@ public final class LineFile {
         return path;
     }
 
-    /** Returns the content, or empty if the file does not exist. */
     public Optional<String> read() throws IOException {
         try {
             return Optional.of(OwnFiles.read(path, maxBytes));
@@ -44,7 +43,6 @@ public final class LineFile {
         }
     }
 
-    /** Returns the content, or an empty string if the file is missing or unreadable. */
     public String text() {
         try {
             return read().orElse("");

@@ -62,8 +62,8 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether this user owns /run/weir, and so is the user of the Weir service. Only root can set that owner, so Weir
-     * commands that run as root trust the user. Files that such commands create must stay accessible to the user.
+     * Whether the Weir service runs as this user, judging by the owner of /run/weir. Only root can set that owner, so a
+     * Weir command run by root trusts this user, and must keep the files it creates accessible to this user.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

@@ -56,8 +56,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // The target is already reported as unhealthy. Report it again if the cause (local fault or target failure)
-        // differs from the engine's. That can also happen after a restart, because the state file omits the cause.
+        // Report an unhealthy target again if the engine has the wrong cause (local fault or target failure). The cause
+        // may have changed, or may have been lost in a restart, because the state file does not store it.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

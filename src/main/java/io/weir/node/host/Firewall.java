@@ -85,7 +85,7 @@ final class Firewall {
         return new Firewall(new ObjectMapper().readTree(json));
     }
 
-    /** Whether a table may be disabled. Any unknown flag counts, as some nft versions misname the "dormant" flag. */
+    /** Whether a table may be dormant (disabled). Some nft versions misname that flag, so any unknown flag counts. */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }

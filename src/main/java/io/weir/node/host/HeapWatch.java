@@ -16,7 +16,6 @@ public final class HeapWatch {
     /** No collection is started while the old generation is smaller than this. */
     private static final long MIN_BYTES = 32L << 20;
 
-    /** The size of the old generation after the last collection, in bytes. */
     private long bytesAfterLastGc;
 
     private HeapWatch() {}

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 /**
  * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
  *
- * <p>The result is based on the addresses of the interfaces, because keepalived's last report may be stale. If
- * keepalived is not running and its last report (if any) was STOP, the addresses count as static, not as VIPs.
+ * <p>The result is based on the addresses of the interfaces, because keepalived's last report may be stale. No address
+ * counts as a VIP if keepalived is not running and has either reported STOP or never reported at all.
  */
 public final class HeldVips {
 
@@ -79,7 +79,7 @@ public final class HeldVips {
                         .toList();
     }
 
-    /** Returns the listeners' addresses. The set is empty if the BPF maps are unreadable, and absent without maps. */
+    /** Returns the listeners' addresses: an empty set if the BPF maps are unreadable, and no set if they are absent. */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);
@@ -140,7 +140,7 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** Returns the VIPs in keepalived's configuration. Empty if keepalived is not running, or some may be missing. */
+    /** Returns the VIPs in keepalived's configuration. Empty if keepalived is down or the list may be incomplete. */
     static Optional<Set<IpAddress>> moving() {
         return keepalived()
                 .map(HeldVips::fileOf)

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 
 /**
  * Infers the VRRP roles from keepalived's configuration: this host is the master of an instance if it has one of the
- * instance's addresses. FAULT cannot be distinguished from BACKUP. This class needs no privileges, because it is the
- * fallback when only root may read keepalived's notify FIFO.
+ * instance's addresses. FAULT cannot be distinguished from BACKUP. Weir falls back to this class if it may not read
+ * keepalived's notify FIFO, so the class must work without privileges.
  */
 public final class InferredRoles implements VipWatch.Inference {
 
@@ -38,8 +38,8 @@ public final class InferredRoles implements VipWatch.Inference {
     }
 
     /**
-     * Finds the keepalived configuration file that names this FIFO. First tries the files that running keepalived
-     * processes name as arguments. Then tries the default path, as the Weir service cannot see other users' arguments.
+     * Finds the keepalived configuration file that mentions this FIFO. Tries the files on the command lines of running
+     * keepalived processes first. Weir may be unable to see those processes, so it also tries the default path.
      */
     private static Optional<KeepalivedFile> file(Path fifo) {
         Stream<List<String>> commands = ProcessHandle.allProcesses().flatMap(process -> keepalived(process.pid()));

@@ -76,7 +76,7 @@ public class EngineOperations implements Operations {
         change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
     }
 
-    /** Lets source routes use these host names although they are unresolved. Such a route matches no client. */
+    /** Lets source routes use these host names before they resolve. Until then, the routes match no client. */
     public void allowUnresolved(Set<String> hosts) {
         engine.tell(withoutAddresses(hosts));
     }

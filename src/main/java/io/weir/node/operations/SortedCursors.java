@@ -14,7 +14,7 @@ import java.util.Queue;
 
 /**
  * An off-heap merge sort of connection keys, called cursors. Small batches are sorted on the heap and then copied to
- * native memory. When the capacity is reached, the larger half of the cursors is dropped. Add all cursors before taking
+ * native memory. When the capacity is reached, only the half that sorts first is kept. Add all cursors before taking
  * any. Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
@@ -34,7 +34,7 @@ final class SortedCursors implements AutoCloseable {
     private Queue<Run> runs = new PriorityQueue<>();
     private int size;
 
-    /** The upper limit for new cursors, set when an overflow drops the largest ones. Empty until an overflow. */
+    /** Once the capacity was reached and the largest cursors were dropped, new cursors must be below this bound. */
     private Optional<Cursor> bound = Optional.empty();
 
     /** A sorted sequence of connection keys. {@code head} is the smallest key; {@code rest} has the others as bytes. */

@@ -39,7 +39,7 @@ public final class OutageWatch implements AutoCloseable {
     /** A problem detector and the results of its last poll. The key of {@code seen} is {@link Outage#subject}. */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
 
-    /** A reported problem. {@code first} is the time of its first report, in nanoseconds. */
+    /** A problem, first detected at {@code first} (nanoseconds). It "has begun" once it is old enough to report. */
     private record Seen(Outage outage, long first, boolean hasBegun) {}
 
     /** @param clock the time in nanoseconds */
@@ -122,7 +122,7 @@ public final class OutageWatch implements AutoCloseable {
                         Duration.ofNanos(now - ended.first()).toSeconds()));
     }
 
-    /** Waits for a running poll, because the detectors read BPF maps that the caller closes next. */
+    /** Stops polling. Waits for a poll in progress, because the caller is about to close the BPF maps that it reads. */
     @Override
     public void close() {
         scheduler.close();

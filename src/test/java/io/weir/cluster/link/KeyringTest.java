@@ -83,7 +83,7 @@ class KeyringTest {
                 "'\n" + HEX + "00'|line 2: no key",
                 "'" + HEX + "\n" + BASE64 + "'|line 2: duplicate key"
             })
-    void an_invalid_keyring_is_refused_with_the_line_number_but_not_the_content(String text, String why) {
+    void the_error_for_an_invalid_keyring_names_the_line_but_does_not_quote_it(String text, String why) {
         assertThatThrownBy(() -> Keyring.parse("the keyring F", text))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageStartingWith("the keyring F")

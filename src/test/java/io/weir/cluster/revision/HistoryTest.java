@@ -67,7 +67,7 @@ class HistoryTest {
     }
 
     @Test
-    void initial_revisions_with_different_access_lists_conflict_unless_the_history_has_a_second_revision() {
+    void different_access_lists_in_initial_revisions_conflict_only_until_a_second_revision_exists() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -80,7 +80,7 @@ class HistoryTest {
     }
 
     @Test
-    void initial_revisions_do_not_conflict_if_they_differ_only_in_that_one_embeds_its_access_lists() {
+    void an_initial_revision_does_not_conflict_with_a_copy_that_embeds_the_access_lists() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);

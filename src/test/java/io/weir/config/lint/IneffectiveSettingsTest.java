@@ -52,7 +52,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
-    void unequal_weights_that_look_like_percentages_but_miss_100_cause_a_note(int one, int other, int notes) {
+    void unequal_weights_that_add_up_to_nearly_100_cause_a_note(int one, int other, int notes) {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy.formatted(one, other), "")))

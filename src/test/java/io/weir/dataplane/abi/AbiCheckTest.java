@@ -106,7 +106,7 @@ class AbiCheckTest {
         constants.keySet().removeAll(SIZES);
         Stream.of(ServiceOptions.Flag.values()).forEach(flag -> constants.put("SERVICE_" + flag, (long) flag.bit()));
         numbers(type("io.weir.engine.plan.PortBits"), "PORT_", constants);
-        constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // TCP|UDP masks, not in the C enum
+        constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // these combined masks exist only in Java
         Stream.of(FlowState.values()).forEach(state -> constants.put("FLOW_" + state, (long) state.ordinal()));
         Stream.of(Reason.values()).forEach(reason -> constants.put("REASON_" + reason, (long) reason.ordinal()));
         constants.put("REASON_COUNT", (long) Reason.values().length);

@@ -92,7 +92,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void replacing_a_file_follows_no_symlink_at_its_final_or_temporary_path() throws IOException {
+    void replacing_a_file_never_writes_through_a_symlink_to_another_file() throws IOException {
         Path victim = Files.writeString(root.resolve("victim"), "as it was");
         Path file = Files.createSymbolicLink(root.resolve("record"), victim);
         Path unfinished = Files.createSymbolicLink(root.resolve("record.new"), victim);

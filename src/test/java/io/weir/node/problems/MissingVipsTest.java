@@ -87,7 +87,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_that_is_both_vrrp_master_and_backup_reports_only_VIPs_that_it_had_and_lost() {
+    void with_mixed_vrrp_roles_a_VIP_is_reported_as_missing_only_if_the_node_had_it_before() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(PAIRED, roles, host(ROUTED))).isEmpty();
         assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
@@ -130,7 +130,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_vrrp_role_does_not_report_a_VIP_as_missing_if_another_host_has_it() {
+    void without_a_vrrp_role_a_VIP_held_by_another_host_is_not_reported_as_missing() {
         assertThat(poll(PAIRED, Map.of(), host())).isEmpty();
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();
