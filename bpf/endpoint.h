@@ -51,8 +51,8 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether the flow's listener uses full NAT. If it does, the listener's servers need not use the node that has the VIP
- * as their gateway.
+ * Whether the flow's listener uses full NAT. The flow itself may still use plain NAT. The servers of a full-NAT
+ * listener can have any gateway, so the replies of a plain NAT flow may never pass through the node that has the VIP.
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
@@ -64,15 +64,13 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply from a server on this host must leave untranslated, because the node that receives the reply will
- * translate it. There are two cases:
+ * Whether this host must send out a local server's reply without applying NAT, because the node that receives the reply
+ * will apply it. This is true in two cases:
  *
- * 1. The flow uses full NAT.
- * 2. The listener uses plain NAT, and the flow was replicated from the peer that has the VIP. That peer is the servers'
- *    gateway, so the reply will pass through it.
- *
- * A full-NAT listener can also have plain NAT flows. For these flows the result is false, because their replies pass
- * through no other node.
+ * 1. The flow uses full NAT. The reply is addressed to the source NAT address, so it reaches the node that has this
+ *    address.
+ * 2. The flow was replicated from the peer that has the VIP, and neither the flow nor its listener uses full NAT. The
+ *    servers of a plain NAT listener have that peer as their gateway, so the reply will pass through the peer.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -90,11 +88,12 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
  * Whether a client's direct server return (DSR) packet must go to the server on this host instead of being balanced. In
  * DSR, every server has the VIP as a local address. There are two cases:
  *
- * 1. The frame's source MAC belongs to another server of the VIP. That server's kernel never forwards packets for the
- *    VIP. So the sender must be Weir on that server, which has already chosen this host as the target.
+ * 1. Another server of the same VIP sent the frame, as the source MAC shows. A kernel never forwards packets for its
+ *    own addresses, so the frame must come from Weir on that server. Weir has then already chosen this host as the
+ *    target.
  *
- * 2. A client on this host uses the VIP as its source address. Any other server would deliver its replies to itself, so
- *    they would never reach the client.
+ * 2. A client on this host uses the VIP as its source address. The replies are then addressed to the VIP, so a server
+ *    on any other host would deliver them locally, and they would never reach the client.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {

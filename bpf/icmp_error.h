@@ -57,10 +57,11 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
 }
 
 /*
- * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. The kernel would ignore this error, because
- * it has no socket or tunnel device for the packet that the error quotes. However, the kernel accepts errors that quote
- * an ICMP echo reply, so this function disguises the quoted packet as an echo reply. Later route lookups then return
- * the new MTU, and Weir reports it to clients.
+ * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. Later route lookups then return the new MTU,
+ * and Weir reports it to clients.
+ *
+ * The kernel has no socket or tunnel device for the packet that the error quotes, so it would ignore the error. It does
+ * accept errors that quote an ICMP echo reply, so this function rewrites the quoted packet to look like one.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {
@@ -202,8 +203,8 @@ static __always_inline enum step icmp_find_flow(hook_context *context, struct sc
 }
 
 /*
- * Ingress and egress have separate copies of icmp_find_flow(). Only ingress selects a target, so this keeps the target
- * selection code out of the egress program and saves the verifier from checking it there.
+ * Ingress and egress each get their own inlined copy of icmp_find_flow(). Only ingress selects a target, so the
+ * compiler drops the target selection code from the egress copy, and the verifier need not check it there.
  */
 __noinline enum step icmp_find_at_ingress(hook_context *context, struct scratch *scratch)
 {

@@ -54,7 +54,7 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	if (id >= 0) /* the old record has the new one's first 8 bytes (client and state), so pass those */
+	if (id >= 0) /* both records have the same flow_word(), because their client and state are equal */
 		remove_duplicate(id, flow_word(&entry->flow));
 	if (record_insert_first(entry))
 		return STEP_TRANSLATE;

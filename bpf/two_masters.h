@@ -98,9 +98,11 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Ignore an announcement from one of this host's MACs. If this host has two interfaces in one network, it
-	 * receives its own announcements. The test also ignores another master that uses the same virtual MAC, which is
-	 * harmless, because both masters then give the same answer.
+	 * Ignore an announcement from one of this host's MACs, because a host with two interfaces in one network
+	 * receives its own announcements.
+	 *
+	 * If another VRRP master uses the same virtual MAC as this host, its announcements are ignored too. That is
+	 * harmless, because both masters then answer requests with the same MAC.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
@@ -136,8 +138,8 @@ static __always_inline bool is_first_request(const struct packet *packet, const 
  * has announced that address more recently. This function also tracks which host announced the address last, so it must
  * be called for outgoing frames too.
  *
- * Only broadcasts and multicasts count. A unicast request comes from a neighbour that already uses this host. A probe
- * for a duplicate address, which has no source address, is always answered.
+ * Only broadcast and multicast frames are examined. A unicast request is always answered, because its sender already
+ * uses this host's MAC. A duplicate address probe (a request without a source address) is always answered too.
  */
 __noinline bool is_left_to_other_master(hook_context *context, struct packet *packet)
 {
@@ -153,8 +155,8 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 			     read_arp(context, &key.address) :
 			     read_neighbour_discovery(context, packet, &key.address);
 	/*
-	 * Only incoming frames must concern an address in own_addresses. An outgoing frame is not checked, because this
-	 * host may announce a new VIP before user space has added the VIP to that map.
+	 * Ignore an incoming frame unless it is about an address in the map own_addresses. Outgoing frames skip this
+	 * check, because this host may announce a new VIP before user space has added the VIP to the map.
 	 */
 	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;

@@ -60,8 +60,9 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * Whether a packet that matches no flow may be a target's reply whose flow an upgrade has not yet copied from the old
- * flow table. The packet must not reach the kernel, which has no socket for it and would answer with an RST.
+ * During an upgrade, some flows are not yet copied from the old flow table. Returns whether this packet, which matches
+ * no flow, may be a target's reply on one of those flows. The packet must then not reach the kernel, which has no
+ * socket for it and would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
@@ -101,8 +102,10 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 
 /*
  * A client's packet may match both this half-open flow and the replica of a peer's flow. Returns whether the packet
- * belongs to the half-open flow. The result is false if this node adopted the half-open flow mid-stream, because the
- * target of an adopted flow is only a guess from the hash.
+ * belongs to the half-open flow.
+ *
+ * The replica wins if this node created the half-open flow mid-stream, without seeing a SYN. In that case this node has
+ * only guessed the target from a hash, whereas the replica has the real target.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)

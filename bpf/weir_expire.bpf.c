@@ -20,9 +20,9 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow's client address may be forged. Such flows expire first when the table fills up. Weir cannot verify
- * the address for UDP or with direct server return (DSR). However, it trusts the address of a TCP connection with DSR
- * that has been active for LASTING_SECONDS.
+ * Whether a flow's client address may be forged. Flows with an unverified address expire first when the table fills up.
+ * The address of a UDP flow is never verified. With direct server return (DSR), Weir cannot verify a TCP client's
+ * address either, but trusts the address once the connection has been active for LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -33,9 +33,11 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 /*
  * Whether the flow table is so full that this flow must be removed as soon as its idle timeout has passed.
  *
- * The threshold depends on the flow. A flow whose client address may be forged is removed if the table is half full.
- * Other flows are kept longer, so that a flood displaces them last. They are removed if the table has reached its high
- * watermark, or if half of the table is filled even without counting UDP and direct server return flows.
+ * A flow whose client address may be forged is removed if the table is half full. Other flows are kept longer, so that
+ * a flood displaces them last. They are removed in two cases:
+ *
+ * 1. The number of all flows has reached the high watermark.
+ * 2. The table is half full even without counting UDP and direct server return flows.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -61,8 +63,8 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
  * timeout, as RFC 5382 and RFC 4787 require, because a target may still answer. If the table is filling up, the
  * configured idle timeout applies.
  *
- * After a client's RST, which may be forged, the record is still kept for the configured idle timeout. Only if the
- * table is above its high watermark is the RST trusted, so that the short timeout for closing flows applies.
+ * A client's RST may be forged, so the record is normally kept for the configured idle timeout even after an RST. If
+ * the table is above its high watermark, the short timeout for closing flows applies instead.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -76,8 +78,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * With direct server return (DSR), Weir sees only the client's FIN. Expire such a flow early if UDP and DSR
-	 * flows fill a quarter of the table, which is half of the space that they may use.
+	 * With direct server return (DSR), Weir sees the client's FIN but not the target's. After the client's FIN, use
+	 * the short closing timeout if UDP and DSR flows fill a quarter of the table (half of their quota).
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -100,9 +102,10 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether to report a failed handshake when a half-open flow times out. There is no report if the target did reply, but
- * on an unexpected interface (ANSWERED_UNPROVEN). That exception does not apply to direct server return (DSR), because
- * every DSR flow has ANSWERED_UNPROVEN set.
+ * Whether to report a failed handshake when a half-open flow times out.
+ *
+ * The flag ANSWERED_UNPROVEN suppresses the report, because it means that the target did reply, though on an unexpected
+ * interface. The flag is ignored for direct server return (DSR), because it is set on every DSR flow.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -181,9 +184,10 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read the state first and flow->seen second, because track_close() writes them in the opposite order. Read
-	 * flow->seen only once: record_free() keeps the record if flow->seen no longer has the value read here, which
-	 * means that a packet has arrived since.
+	 * Read the state first and flow->seen second, because track_close() writes them in the opposite order.
+	 *
+	 * Read flow->seen only once, and pass the same value to record_free(). If a packet arrives in between,
+	 * flow->seen changes, so record_free() sees a different value and keeps the record.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
@@ -207,7 +211,7 @@ __noinline int flow_examine(__u32 id)
 		else if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
-			/* The flow is active. Revive it if it was marked as timed out just as a packet arrived. */
+			/* The flow is active. If a race with a packet has marked it as timed out, undo that. */
 			flow_change(id, word, ON_ACTIVE, 0);
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
@@ -220,9 +224,9 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe for the flow if one is due. Returns whether it asked. With "mark", this
- * function first schedules probes for the flow, if the flow has been idle for a second. A deleted flow is probed until
- * its endpoints answer or the retry limit is reached.
+ * Asks user space to send a TCP keepalive probe for the flow if one is due, and returns whether it asked. If "mark" is
+ * true and the flow has been idle for a second, probes are first scheduled for the flow. A flow that Weir has deleted
+ * is probed until its endpoints answer or the retry limit is reached.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -241,8 +245,8 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 }
 
 /*
- * Requests the TCP keepalive probes that are due for the flows of a hash bucket. Each call requests at most one, so
- * that the probes for a full table are spread over several scans.
+ * Requests a TCP keepalive probe for at most one flow of a hash bucket, even if more probes are due. This spreads the
+ * probes for a full flow table over several scans. See flow_probe() for "mark".
  */
 __noinline int bucket_probe(__u32 index, bool mark)
 {

@@ -122,8 +122,9 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
 	/*
-	 * The second has_key() call compares the target, so the write is skipped if another CPU has changed the flow's
-	 * target since the entry was read. A removal (state FLOW_NONE) does not need the target to match.
+	 * Skip the write if another CPU has changed the flow's target since the entry was read. The second has_key()
+	 * call detects this, because the key for replies contains the target. A removal (state FLOW_NONE) goes ahead
+	 * even if the target has changed.
 	 */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
@@ -175,8 +176,9 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 }
 
 /*
- * Frees a record unless it has changed: its first 8 bytes must still equal "word", and its timestamp "seen". Returns
- * the record's flow.owner (for a replica, the peer that forwards the flow), or -1 if the record was not freed.
+ * Frees a record, unless it has changed since the caller read it. "word" (the record's first 8 bytes) and "seen" (its
+ * timestamp) are the values that the caller read. Returns -1 if the record was not freed. Otherwise returns flow.owner,
+ * which for a replica identifies the peer that forwards the flow.
  */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {

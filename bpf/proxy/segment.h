@@ -35,8 +35,10 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 
 /*
  * Returns how many payload bytes of the client's packet can be sent in the same segment as the PROXY header: either all
- * or none. A packet with a FIN is never combined with the header. The flow is still half open at this point, and Weir
- * tracks FINs only on established flows, so it would miss the FIN.
+ * or none.
+ *
+ * A packet with a FIN is never combined with the header, because Weir would not record the FIN. Weir tracks FINs only
+ * on established flows, and this flow is still half open.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {

@@ -25,7 +25,7 @@ final class Packets implements Part {
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /** The time allowed for handling a packet that matches no listener, in units of one memory access. */
+    /** The performance goal for a packet that matches no listener, as a fraction of the time of one memory access. */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;
@@ -248,9 +248,9 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // The data path writes a flow's timestamp at most once a second. With few flows, almost no packet causes that
-        // write. With many flows, each flow gets few packets per second, so many packets cause it. To measure that
-        // cost, "age" backdates the timestamps first if there are many flows.
+        // The data path updates a flow's timestamp only if it is at least a second old. In real traffic with many
+        // flows, each flow gets few packets per second, so many packets cause this write. To include its cost, the
+        // callback "age" makes the timestamps old before each run with more than 1,024 flows.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

@@ -18,7 +18,7 @@ final class PerDatagram implements Part {
 
     /**
      * The number of packets per burst. The workloads being compared alternate in many short bursts, so that noise
-     * affects them equally. Bursts are kept this small so that the extra rounds do not fill the flow table any further.
+     * affects them equally. The number is small because all bursts add their flows to the same flow table.
      */
     private static final int PACKETS = 2_000;
 

@@ -208,8 +208,9 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // The lag at 50 connections/s depends on polling intervals, not on the machine's speed. So the goal for
-                // that rate is a fixed time, while other goals scale with memory access time.
+                // At 50 connections/s, the lag depends only on polling intervals, so the performance goal is a fixed 10
+                // ms. At other rates, the lag depends on the machine's speed, so the goal is scaled by the machine's
+                // measured memory access time.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

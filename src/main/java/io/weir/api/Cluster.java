@@ -25,7 +25,7 @@ public interface Cluster {
         return status().behind();
     }
 
-    /** Returns a node's configured ID, or else its host name. If two nodes share a host name, the ID is appended. */
+    /** Returns a node's display name: its configured ID, or else its host name, plus its ID if that is ambiguous. */
     default String nameOf(NodeId node) {
         return node.name();
     }

@@ -13,7 +13,6 @@ public final class Failures {
 
     private Failures() {}
 
-    /** Runs code that reads a configuration, and converts its exceptions to a {@link CommandFailure}. */
     public static <T> T ofConfig(Supplier<T> work) {
         try {
             return work.get();
@@ -22,7 +21,6 @@ public final class Failures {
         }
     }
 
-    /** Runs code that uses the kernel or the data path, and converts its exceptions to a {@link CommandFailure}. */
     public static <T> T ofKernel(Supplier<T> work) {
         try {
             return work.get();

@@ -102,8 +102,8 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // If a whole :sni-routes list is added or removed, report one change per route, as a long value would be
-            // truncated. A :source-routes list stays a single change, because API clients expect that.
+            // If a whole :sni-routes list is added or removed, report each route separately, as the text of one big
+            // change would be truncated. :source-routes is not split, because API clients expect a single change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later

@@ -98,8 +98,8 @@ final class FlowExchange {
     }
 
     /**
-     * Sends a flow's new FIN and RST flags to the peers. Sends nothing if the flow was already reported as closed, or
-     * the peers would recreate it. This can happen because events from different CPUs arrive out of order.
+     * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs arrive out of order, so the flow
+     * may already have been reported as closed. Nothing is sent then, because the peers would recreate the flow.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (carried.flows().containsAsIs(carried.flows().of(flow))) {
@@ -121,8 +121,8 @@ final class FlowExchange {
     }
 
     /**
-     * Called when a new flow reuses the addresses and ports of an earlier flow. A peer with an older Weir version may
-     * not support the new flow, and would then keep the earlier one. This method sends such peers a close event.
+     * Called when a new flow reuses the addresses and ports of an earlier flow. If a peer's Weir version is too old to
+     * store the new flow, the peer would keep the earlier one. So this method tells it to close the earlier flow.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -165,7 +165,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** Handles a peer's clean shutdown. Its flows are taken over only later, as its BPF programs may still run. */
+    /** Handles a peer's clean shutdown. The takeover of its flows is delayed, as its data path may still forward. */
     void left(NodeId peer, long now) {
         clock = now;
         down(peer);
@@ -238,9 +238,10 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle connections after a peer reconnects, because they may have closed through that peer unnoticed. Waits
-     * until the peer has acknowledged all of this node's flows: if the peer holds the VIP, it gets the probe replies.
-     * Without the flow, it would forward a reply without NAT, and the client would answer with an RST.
+     * Probes idle TCP connections after a peer reconnects, as their FINs or RSTs may have passed through that peer.
+     *
+     * <p>The probes wait until the peer has acknowledged all of this node's flows, as the peer may hold the VIP and get
+     * the replies. Without the flow, it would forward a reply without NAT, and the client would send an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
@@ -328,7 +329,7 @@ final class FlowExchange {
                 .orElseGet(own::count); // no peer has received the full table yet, so all flows count
     }
 
-    /** Counts the local flows that the peer's older Weir cannot store. Empty until all flows have been sent to it. */
+    /** Counts this node's flows that the peer's Weir version cannot store. Empty until all flows have been sent. */
     Optional<Long> unheld(NodeId peer) {
         return Optional.ofNullable(outgoing.get(peer))
                 .filter(OutgoingStream::hasSentAll)

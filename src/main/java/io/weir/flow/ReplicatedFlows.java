@@ -20,9 +20,9 @@ import java.util.function.Predicate;
  * Tracks the flows that one peer (their owner) reports, and stores replicas of them (shadows) in this node's kernel.
  * Times are in nanoseconds.
  *
- * <p>Two nodes may forward the same flow. They then compare their idle times for it (in whole seconds) at growing
- * intervals. The node whose idle time is two seconds greater yields the flow to the other node. If the peer closes a
- * flow that this node still forwards, this node resends the flow to the peer.
+ * <p>If two nodes forward the same flow, they repeatedly compare how long it has been idle on each (in whole seconds,
+ * at growing intervals). A node gives the flow up if the flow has been idle there two seconds longer than on the other
+ * node. If the peer closes a flow that this node still forwards, this node resends the flow to the peer.
  *
  * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table. The
  * number of hashes is limited to twice the table's capacity. A peer that exceeds this limit counts as out of sync. Its
@@ -30,7 +30,7 @@ import java.util.function.Predicate;
  */
 final class ReplicatedFlows {
 
-    /** If this node and the peer both forward a flow, this node yields once its idle time is greater by this much. */
+    /** If both nodes forward a flow, this node gives it up once it has been idle this much longer than on the peer. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
@@ -87,7 +87,7 @@ final class ReplicatedFlows {
         return flows.digest();
     }
 
-    /** Whether the peer has reported more flows than can be tracked. Resets at 15/16 of the tracking limit. */
+    /** Whether the peer has exceeded the limit on tracked flows. Stays true until it is down to 15/16 of the limit. */
     boolean isOverfull() {
         overfull &= flows.size() > maxRemembered() - maxRemembered() / FREE_PART;
         return overfull;
@@ -162,8 +162,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend the flow with these addresses and ports, if the peer has reported such a flow. This
-     * restores a replica that was overwritten by another peer's flow with the same addresses and ports.
+     * Asks this peer to resend its flow with the same addresses and ports as {@code flow}, if it has reported one. Only
+     * one replica fits these addresses and ports, so another peer's flow may have overwritten this peer's replica.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -190,7 +190,7 @@ final class ReplicatedFlows {
      * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
      * not know which replicas the other nodes hold.
      *
-     * @param all whether all peers have sent all of their flows. Until then, another peer may still report a flow
+     * @param all whether all peers have sent all of their flows. If false, this method waits up to DROP_NANOS for them
      */
     void drop(boolean all, long now) {
         if (!unreported || !all && now - unreportedSince < DROP_NANOS) {
@@ -273,8 +273,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN or RST flags of a flow that closes at {@code index}. The close event has no flags, so they are
-     * taken from the flow's previous change, which {@link #apply} skips. Without them, the local flow would stay open.
+     * Applies the FIN and RST flags that precede the close event {@code changes[index]}. {@link #apply} uses only a
+     * flow's last change, and a close event has no flags. Without the flags, this node's own flow would stay open.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -342,8 +342,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // The "kept" flows are forwarded by both nodes. Request them again later, to decide which node keeps them. Skip
-        // a flow that the peer's version cannot read from this node, because the peer would never yield that flow.
+        // Both nodes forward the flows in kept(). Request these flows again later, to decide which node gives them up.
+        // Skip a flow if the peer's Weir version cannot store a replica of it, because the peer would never give it up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

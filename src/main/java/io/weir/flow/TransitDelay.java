@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Smaller delays are not added to a flow's age, because adjusting the age requires copying the flow record. The
-     * error is harmless: the data path tolerates 500 ms when it compares ages to identify a connection.
+     * Network delays below this value are not added to a replicated flow's age, which saves copying the flow record.
+     * This is harmless: when the data path compares the ages of two flows, it allows a difference of 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

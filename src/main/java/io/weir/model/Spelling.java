@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Suggests the most similar known word. */
 public final class Spelling {
 
     /** Only this many leading characters are compared, to limit the cost. Every configuration key is shorter. */

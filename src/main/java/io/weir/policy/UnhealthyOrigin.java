@@ -17,8 +17,8 @@ public enum UnhealthyOrigin {
     UNCHECKED;
 
     /**
-     * Makes REPORTED targets usable again if their group has no healthy target. If the group still has none, does the
-     * same for UNCHECKED targets. {@link WhenNoTarget#REJECT} skips the second step, because an unchecked target may be
+     * If a group has no healthy target, treats its REPORTED targets as healthy. If there are none, treats its UNCHECKED
+     * targets as healthy. {@link WhenNoTarget#REJECT} skips this second step, because an unchecked target may be
      * unsuitable, such as a database replica instead of the primary.
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates

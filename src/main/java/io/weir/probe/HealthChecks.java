@@ -76,8 +76,8 @@ public final class HealthChecks implements AutoCloseable {
     }
 
     /**
-     * With direct server return, a check connects to the VIP on the target. If that fails, this method tries the
-     * target's own address. If the target answers there, the result says that the target lacks the VIP.
+     * Diagnoses a failed check of a direct server return target. The check connected to the VIP on the target, so this
+     * method tries the target's own address. If that works, the result says that the target lacks the VIP.
      */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.way().detour();

@@ -31,7 +31,7 @@ class ViewReaderTest {
     }
 
     @Test
-    void unknown_fields_and_enum_constants_are_accepted_and_kept_when_a_json_list_is_filtered() throws IOException {
+    void filtering_a_json_list_preserves_unknown_fields_and_unknown_enum_constants() throws IOException {
         JsonNode circuits =
                 json("[{\"state\": \"half-open\", \"since-ms\": 7}, {\"state\": \"ajar\", \"colour\": [1]}]");
         assertThat(ViewReader.list(circuits, CircuitView.class))

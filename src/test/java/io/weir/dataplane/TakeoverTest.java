@@ -136,7 +136,7 @@ class TakeoverTest {
     }
 
     @Test
-    void a_flow_is_counted_and_expires_normally_if_it_opens_during_an_upgrade() throws Exception {
+    void a_flow_opened_during_an_upgrade_is_counted_and_expires_normally() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();

@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Runs keepalived on one host, using the example configuration with this host's paths. A third host reuses the second
- * host's configuration with its own name and a much lower priority, so that the two backups never take over at the same
- * time.
+ * Runs keepalived on one host, using the example configuration with this host's paths.
+ *
+ * <p>There are examples for only two hosts, so a third host uses the second host's example. It gets its own name and a
+ * much lower priority, so that the two backups never take over at the same time.
  */
 public final class Keepalived implements AutoCloseable {
 

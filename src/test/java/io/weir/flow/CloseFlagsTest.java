@@ -37,7 +37,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void a_node_of_an_older_version_is_sent_flows_without_close_flags_and_stays_in_sync() {
+    void close_flags_are_omitted_for_a_peer_with_an_older_version_and_the_peer_stays_in_sync() {
         nodes.carry(owner, 2);
         owner.setCloseFlags(0, BOTH_FINS);
         nodes.withoutCloseFlags.add(new NodeId("lb-3"));
@@ -58,7 +58,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void fin_flags_reach_a_peer_that_forwards_the_same_flow_even_if_they_are_batched_with_the_close_event() {
+    void a_peer_that_forwards_the_same_flow_applies_fin_flags_that_arrive_together_with_the_close_event() {
         nodes.carry(owner, 1);
         owner.packet(0);
         peer.packet(0);

@@ -11,7 +11,7 @@ import java.util.Set;
 /** The flow replication process of one simulated node. Its flow tables survive a restart, like pinned BPF maps. */
 final class FlowNode implements Process {
 
-    /** The size of the simulated ring buffer. It is small, so that events are soon lost while no process reads them. */
+    /** The size of the simulated ring buffer for flow events. It is small, so that it overflows while Weir is down. */
     private static final int RING = 40;
 
     private static final long SUM_NANOS = 5_000_000_000L;

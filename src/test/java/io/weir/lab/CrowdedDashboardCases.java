@@ -34,7 +34,7 @@ abstract class CrowdedDashboardCases {
     }
 
     @Test
-    void a_thousand_targets_can_be_searched_and_paged_without_adding_dom_elements() {
+    void searching_and_paging_through_a_thousand_targets_does_not_grow_the_dom() {
         browser.look(1440, 900, false);
         openPage();
         assertThat(browser.text("#problems")).contains("40 targets of p2: unhealthy", "connection refused");

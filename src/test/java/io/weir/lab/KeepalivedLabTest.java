@@ -98,7 +98,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(4)
-    void a_missing_VIP_disabled_ip_forwarding_and_a_failed_reload_are_reported() throws IOException {
+    void the_node_reports_a_missing_VIP_and_disabled_ip_forwarding_and_a_failed_reload() throws IOException {
         Await.until(
                 "it has seen the VIP as the master",
                 () -> get("8081/api/v1/status")
@@ -132,7 +132,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(5)
-    void probing_the_local_network_finds_the_address_for_which_no_host_answers() {
+    void an_address_in_the_local_subnet_is_reported_as_unanswered_if_no_host_has_it() {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(

@@ -166,7 +166,7 @@ abstract class PerDatagramCases {
         String listener = Site.VIP_V4 + ":" + SCATTERED;
         try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
             String client = Office.CLIENT.v4() + ":" + udp.socket().getLocalPort();
-            udp.exchange(20); // later datagrams could use the XDP fast path, but must still be traced
+            udp.exchange(20); // opens the flow first, because tracing must also cover flows on the XDP fast path
             Program trace = office.weir.trace("--client", Office.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
             List<String> targets = new ArrayList<>();
             while (targets.size() < datagrams) {

@@ -86,7 +86,7 @@ class ServerNameTest {
     }
 
     @Test
-    void punycode_encoding_matches_the_jdk_for_letters_unchanged_since_idna_2003() {
+    void punycode_encoding_matches_the_jdk_for_letters_that_all_idna_versions_treat_alike() {
         String letters = "abcXYZäÖéñжЯλ例え한ก";
         Seed.times(500, random -> {
             StringBuilder name = new StringBuilder();

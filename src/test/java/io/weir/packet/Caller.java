@@ -307,9 +307,9 @@ final class Caller {
     }
 
     /**
-     * Checks that this connection's timeout expires after the given time and no sooner. At a timeout, the data path
-     * injects an empty segment that appears to come from the client. Returns a step for checking how it handles that
-     * segment.
+     * Checks that this connection times out after the given time and no sooner. The data path triggers its timeout
+     * handling by injecting an empty segment that appears to come from the client. This method runs the data path on
+     * that segment, and returns the result for the caller to check.
      */
     Step isWokenAfter(double seconds) {
         Packet wakeup = fed(stream.length, stream.length);

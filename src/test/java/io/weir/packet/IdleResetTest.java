@@ -59,7 +59,7 @@ class IdleResetTest extends SurroundedTest {
             story.pool(resetting(TIMEOUT));
             story.handshake();
             story.later(0.9);
-            story.asks(story.tcp(CLIENT, VIP, ACK)); // within 1 s, so the flow's last-seen time is not updated
+            story.asks(story.tcp(CLIENT, VIP, ACK)); // the flow's last-seen time is updated only once a second
             expireAfter(story, TIMEOUT - 0.1);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
 
@@ -160,7 +160,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void the_idle_reset_works_even_if_the_timeout_exceeds_the_usual_lifetime_of_an_idle_flow_record() {
+    void an_idle_connection_is_reset_even_if_its_timeout_is_longer_than_flow_records_are_normally_kept() {
         run(Family.V4, story -> {
             int timeout = Setup.TCP_MEMORY_SECONDS + 100;
             story.pool(resetting(timeout));
@@ -172,7 +172,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_connection_taken_over_from_a_dead_peer_is_not_reset_as_idle_before_its_first_packet_here() {
+    void the_idle_timeout_of_a_dead_peers_connection_starts_only_when_this_node_sees_a_packet() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT));
             story.carriedByPeer(TCP);
@@ -209,7 +209,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_operator_on_a_peer_can_still_delete_an_active_connection() {
+    void an_operators_deletion_reported_by_a_peer_ends_the_connection_even_if_it_is_active_on_this_node() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, TIMEOUT / 2.0);

@@ -124,8 +124,9 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // Let the first three flows grow old. The random search for a NAT source port may
-                                    // miss the last free ports, and then needs an old flow whose port it can take.
+                                    // Advance the clock so that the first three flows become old enough to lose their
+                                    // NAT ports. Weir searches for a free port at random and may miss the last ones. It
+                                    // must then take a port from an old flow.
                                     story.later(3);
                                 }
                             }

@@ -98,7 +98,7 @@ class ProxyHeaderTest {
     }
 
     @Test
-    void a_health_check_on_a_port_other_than_the_targets_sends_no_proxy_protocol_header() {
+    void a_health_check_sends_no_proxy_protocol_header_if_its_port_differs_from_the_target_port() {
         Endpoint target = Endpoint.of("10.0.0.1", 8080);
         HealthCheck usual = HealthCheck.DEFAULT;
         HealthCheck elsewhere = new HealthCheck(

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The record of one system test scenario: its connections, its events, and the periods in which Weir's documented
- * guarantees differ from the usual ones. For example, new connections may fail while a VIP moves.
+ * The record of one system test scenario: its connections, its events, and the periods in which special rules apply to
+ * connections. For example, new connections are allowed to fail while a VIP moves.
  */
 final class History {
 

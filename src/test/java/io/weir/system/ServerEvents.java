@@ -68,8 +68,9 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs a second non-backup server, because retries never go to a backup that is on standby. Of the
-        // servers 0 to 2, the backups are always the last ones, so it is enough to test server 1.
+        // A retry needs a second server that is not a backup, because retries never go to a backup on standby. The
+        // servers are numbered 0 to 2, with the backups last. So there are two non-backup servers exactly if server 1
+        // is not a backup.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

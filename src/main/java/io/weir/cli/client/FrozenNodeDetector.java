@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Probes a node while a request is pending, to detect that its process is frozen. The kernel of a frozen node still
- * accepts connections, and a short timeout would not work, because some valid requests take a minute.
+ * Probes a node while a request is pending, to detect that its process is frozen. A frozen node's kernel still accepts
+ * connections, so no error occurs. A short request timeout would not work, as some valid requests take a minute.
  */
 record FrozenNodeDetector(Duration interval, Duration timeout) {
 

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Checks what the unit (systemd.exec(5)) lets Weir read, write and listen on. Reports only definite problems. */
+/** Checks which files and ports Weir's systemd unit lets it use (systemd.exec(5)). Reports only definite problems. */
 final class Sandbox {
 
     private static final Path CREDENTIALS = Path.of("/run/credentials");

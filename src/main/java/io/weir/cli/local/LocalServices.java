@@ -192,9 +192,9 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Adds the error {@code shortage}, which says that the configuration is too large for the data path. Does nothing
-     * if there are other errors, because a starting node would report those first, and they can be more precise. For
-     * example, the error for too many SNI routes has a line number.
+     * Adds the error "configuration too large for the data path" ({@code shortage}), unless there are other errors. The
+     * other errors take precedence because a starting node would report them first, and because they can be more
+     * precise. For example, the error for too many SNI routes has a line number.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()

@@ -42,8 +42,8 @@ sealed interface FactFrame {
      * @param buckets one hash for each bucket of the sender's facts
      * @param kinds the kinds of facts that the sender shares
      * @param checks a hash of the sender's health check configuration, or 0 if the sender runs all checks itself
-     * @param unconfirmed facts about targets that are not in the sender's configuration. Such a fact expires unless a
-     *     receiver that has the target renews it, by sending it back with age 0
+     * @param unconfirmed the keys of facts about targets that the sender does not have configured. If the receiver has
+     *     one of these targets, it sends the fact back with age 0, which keeps the fact from expiring on the sender
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -64,11 +64,11 @@ sealed interface FactFrame {
     /**
      * Ends the response to a {@link Digest}.
      *
-     * @param checks an echo of {@link Digest#checks}, so the requester can tell if the peer saw its current checks
+     * @param checks the hash from {@link Digest#checks}, so the requester can tell which configuration the peer saw
      */
     record Done(long checks) implements FactFrame {}
 
-    /** The health check results of the sending node that disagree with the status that the cluster shares. */
+    /** Reports the sender's own health check results for targets where they differ from the cluster-wide status. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     /** Reports how many connections the sending node still has to each drained target. */

@@ -15,7 +15,6 @@ public interface RevisionStore {
     /** Returns all configuration revisions, each with the time at which this node stored it (Unix milliseconds). */
     Map<Header, Long> list();
 
-    /** The ids of revisions whose files could not be read. */
     List<String> unreadable();
 
     Revision read(Header header) throws IOException;
@@ -46,14 +45,14 @@ public interface RevisionStore {
     boolean repair();
 
     /**
-     * Lists the configuration revisions that the node may start with, best first. None is older than the revision that
-     * ran last, unless that revision missed its confirmation deadline and must be rolled back.
+     * Lists the configuration revisions that the node may start with, best first. The list goes back beyond the
+     * revision that ran last only for a rollback, when an operator has not confirmed the newest revision in time.
      */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // A full disk may have prevented an update of the fallback id, so prefer the id of the revision that ran last.
+        // The stored fallback id may be stale if the disk was full, so replace it with the id that ran last.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -12,7 +12,6 @@ import java.util.stream.Collectors;
  */
 public final class Secrets {
 
-    /** The settings whose values are secret. */
     public static final Set<String> PATHS = Set.of("settings.admin-api.api-key", "settings.hash-seed");
 
     /** The path of the setting that lists external commands, whose arguments may contain passwords. */

@@ -96,9 +96,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Computes Weir's check timeout, which covers the whole check. HAProxy's "timeout check" covers only the time after
-     * connecting, so the connect timeout is added. If "timeout check" is not set, the timeout is the check interval. A
-     * check that only connects ignores the value of "timeout check", as in HAProxy.
+     * Computes Weir's timeout for a whole health check. Without HAProxy's "timeout check", the result is the check
+     * interval. With it, a connect-only check gets the connect timeout, as in HAProxy. Any other check gets up to the
+     * sum of both timeouts, because "timeout check" covers only the time after connecting.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -171,7 +171,7 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /** Converts an external-check. A shell wrapper passes it HAProxy's arguments and main environment variables. */
+    /** Converts an external-check. A shell script runs the command with HAProxy's arguments and main variables. */
     private void external(Directive rule, Map<String, String> keys) {
         keys.put(
                 "command",

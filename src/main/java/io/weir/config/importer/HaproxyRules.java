@@ -128,7 +128,7 @@ final class HaproxyRules {
         }
     }
 
-    /** Call this last. An accept rule that could not be converted is reported as harmless if no reject rule follows. */
+    /** Reports the unconverted accept rules as harmless if no reject rule follows them. Call after the last rule. */
     void finish() {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }

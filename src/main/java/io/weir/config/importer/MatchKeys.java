@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that the imported rules mention. All clients outside these prefixes get the same
- * result, so {@link Routing} evaluates the rules for only one of them. The same holds for unlisted names.
+ * The client prefixes and server names that the imported rules mention. The rules treat all other clients alike, so
+ * {@link Routing} evaluates them for just one sample client. Likewise, one sample name stands for all other names.
  */
 final class MatchKeys {
 

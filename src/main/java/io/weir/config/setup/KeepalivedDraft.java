@@ -66,8 +66,8 @@ final class KeepalivedDraft {
         String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
                 .map(IpAddress::toString)
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
-        // The health script weir_ready is normally tracked by a VRRP sync group. Without gateway addresses there is
-        // only one VRRP instance, too few for a sync group. That instance then tracks the script itself.
+        // The VRRP sync group normally tracks the health script weir_ready. Without gateway addresses, there is only
+        // one VRRP instance and so no sync group. In that case, the instance itself must track the script.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String plain = instance("clients", clients, priority, vips, unicast);
         String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))

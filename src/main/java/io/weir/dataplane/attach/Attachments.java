@@ -131,10 +131,9 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the programs of all attached hooks, each atomically. Target-facing interfaces go first, then
-     * client-facing interfaces. The order matters if the new programs use new maps: an old program could not translate
-     * the replies of a flow that a new program created. Egress hooks go last, because they only handle replies that
-     * ingress missed.
+     * Replaces the programs of all attached hooks, each atomically. The order is: target-facing interfaces,
+     * client-facing interfaces, and last the egress hooks, which only handle replies that ingress missed. So the new
+     * programs handle replies before they create flows. An old program could not find a flow that is only in new maps.
      *
      * @param listening the names of the client-facing interfaces
      * @param replaced called after each hook is replaced
@@ -248,9 +247,9 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches the data path to each NIC whose properties have changed. This detects a NIC that can no longer run
-     * XDP: after an MTU increase, its driver may silently drop large packets, and only a new attach reports an error.
-     * It also detects a NIC that refused XDP earlier but accepts it now.
+     * Reattaches the data path to each NIC whose properties have changed, to find out whether its driver supports XDP
+     * now. A driver that refused XDP earlier may accept it. And after an MTU increase, a driver that runs XDP may
+     * silently drop large packets; it reports an error only when the program is attached again.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */

@@ -30,7 +30,7 @@ public final class FlowTotals {
         return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
     }
 
-    /** Adds {@code recent}, the counts that are still in the flow's record, to the map's; see bpf/flow/totals.h. */
+    /** Sums the map's counts and {@code recent}, the counts kept in the flow's own record (bpf/flow/totals.h). */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());
         if (!totals.lookup(key, counted)) {

@@ -49,7 +49,7 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // Derive the flow table's id from the targets map. Unlike the flow map, it keeps its BPF id in a resize.
+        // The table's id must survive a resize, which replaces the flow map. So use the BPF id of the targets map.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 

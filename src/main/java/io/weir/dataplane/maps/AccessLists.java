@@ -63,7 +63,7 @@ final class AccessLists {
     /**
      * Removes all access lists except the given ones.
      *
-     * @param isComplete whether this process knows all lists in the map. If false, the map is always scanned
+     * @param isComplete false if the BPF map may hold lists that this process did not write, which forces a map scan
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (written.retainAll(used) || !isComplete) {

@@ -57,7 +57,7 @@ final class StructCopy {
         return new StructCopy(pieces);
     }
 
-    /** Whether a field may change its width. A little-endian number may, even if it becomes a byte array. */
+    /** Whether a resized field can be copied. It can if a little-endian integer became an integer or byte array. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 /**
  * Replaces the attached BPF programs with newly loaded ones. If some maps are new, flows are copied from the old set of
  * maps to a new set. If the process is killed after any step, the attached programs keep forwarding. The next start
- * finds the interrupted step from the directory names of the {@link MapSets}, and recovers as the right column shows.
+ * finds the interrupted step from the directory names of the {@link MapSets}. Column 3 shows how it recovers.
  *
  * <pre>
  * MADE       the new set is pinned, but nothing uses it         removes the new set
@@ -45,15 +45,15 @@ import java.util.stream.Stream;
  * TIDIED     the old sets are removed
  * </pre>
  *
- * Flow expiry is paused in both sets until RETIRED, so that a flow does not expire once in each set. The pause times
- * out if RETIRED is never reached. Each set of maps has its own counters.
+ * Flow expiry is paused in both sets until RETIRED, because each set has its own counters and a flow could otherwise
+ * expire twice, once in each set. The pause times out if RETIRED is never reached.
  *
  * A flow that the old programs establish after COPIED is missing from the new set until COMPLETED. Meanwhile, a
  * listener with a VIP creates the flow again from its next packet, and the flow's hash selects the same target.
  */
 public final class Takeover implements AutoCloseable {
 
-    /** Flows are copied in two passes. The BPF clock lags, so pass 2 also covers this much time before pass 1. */
+    /** Pass 2 copies the flows opened since pass 1. It looks this much further back, because the BPF clock lags. */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -210,8 +210,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Pauses flow expiry in the old and new maps. The pause times out, so renew it before each long step. Old maps of
-     * another ABI may not support a pause and are skipped, so their flows keep expiring and are counted there.
+     * Pauses flow expiry in the old and new maps. The pause times out, so renew it before each long step. Old maps with
+     * a different ABI are not paused, as they may not support it. Their flows keep expiring, and count in the old maps.
      */
     private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
@@ -238,8 +238,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // The real tick rate is known only once the timer runs, but the timer needs timeouts in ticks. So assume a
-        // rate.
+        // The tick rate can be measured only while the expiry timer runs, but that timer needs its timeouts in ticks.
+        // So start with the highest possible rate, and then write the timeouts again with the measured rate.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies found = Jiffies.at(now(), System.nanoTime());

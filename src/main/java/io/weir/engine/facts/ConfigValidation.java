@@ -105,8 +105,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Checks proxies against the {@link PoolRules}. An unchanged proxy is skipped, unless the global settings have
-     * changed or the proxy uses session persistence or access lists. The rules for those two involve other proxies.
+     * Checks the {@link PoolRules} for each changed proxy, or for all proxies if the global settings have changed. A
+     * proxy with session persistence or access lists is always checked, as a change to another proxy can affect it.
      */
     private static void refuseAgainstPoolRules(Desired desired, State state, Predicate<Proxy> isFresh) {
         boolean hasSameSettings = state.desired()

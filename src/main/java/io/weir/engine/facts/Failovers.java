@@ -73,9 +73,9 @@ public final class Failovers {
     }
 
     /**
-     * Classifies the targets of a group. A target goes into {@code needed} if it must serve traffic, and into {@code
-     * replaced} if a backup serves in its place. A target can be in several groups of a proxy, but has only one drain.
-     * It stays drained as long as a backup replaces it in any of these groups.
+     * Adds each target of a group to {@code needed} if it must serve traffic, or to {@code replaced} if a backup serves
+     * in its place. A target that is in several groups of a proxy can end up in both sets. It then stays drained,
+     * because a drain applies to the whole proxy.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {

@@ -45,10 +45,10 @@ public record ServiceOptions(
      */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The ClientHello timeout for proxies that reject silent clients. It is long because browsers preconnect. */
+    /** The ClientHello timeout if silent clients are rejected. It is long, as browsers connect in advance. */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
-    /** Mirrors {@code enum service_flag} in bit order. Only append flags: BPF maps keep old bits after an upgrade. */
+    /** Mirrors {@code enum service_flag} in bit order. Add flags only at the end, as maps outlive an upgrade. */
     public enum Flag {
         ROUTES,
         PERSISTENT,

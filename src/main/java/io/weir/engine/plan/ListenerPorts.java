@@ -111,9 +111,9 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges from the BPF maps after a restart. The port bitmap marks only single ports.
-     * The settings map shows which blocks of 1,024 ports overlap a range. Within those blocks, adjacent ports with
-     * equal bits are merged into one range.
+     * Rebuilds the listeners' port ranges from the BPF maps after a restart. The maps store no ranges, only flags for
+     * each port and a mask of the 1,024-port blocks that overlap a range. So within those blocks, this method merges
+     * adjacent ports with equal flags into one range.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections. A
- * flow record does not name its interface. So an interface waits for every flow that it may carry. These are the flows
- * that began before its retirement, if their proxy either listened on the interface or has been removed.
+ * flow record does not name its interface, so a flow keeps an interface attached if two conditions hold. The flow began
+ * before the interface lost its last listener. And the flow's proxy once listened there, or no longer exists.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /** Added to flow ages, because they are rounded to seconds, and flows may begin while the maps are updated. */
+    /** A safety margin for flow ages. Ages are rounded to seconds, and a flow may begin during a map update. */
     private static final long MARGIN_MS = 2_000;
 
     /**

@@ -11,7 +11,6 @@ import java.lang.foreign.MemorySegment;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Reads which XDP program an interface has. */
 public final class Xdp {
 
     // The size and field offsets of libbpf's struct bpf_xdp_query_opts.

@@ -103,7 +103,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Starts refreshing the host names of these proxies' targets, and caches the addresses of named source routes. */
+    /** Starts resolving the targets' host names periodically, and caches the addresses of source routes' hosts. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Map<String, Duration> hosts = refreshIntervals(
                 proxies.stream().flatMap(status -> status.proxy().names()));
@@ -137,7 +137,7 @@ final class NameLookups implements AutoCloseable {
             results.tell(status);
         }
 
-        /** Reports known addresses even after a failed lookup, as those from the cache file are new to the engine. */
+        /** Sends the name's last known addresses to the engine, which lacks them if they came from the cache file. */
         @Override
         public void failed(NameStatus status) {
             if (!status.isUnresolved()) {
@@ -196,7 +196,7 @@ final class NameLookups implements AutoCloseable {
         return found;
     }
 
-    /** Returns the host names that have no address. Names without a known address are first looked up again. */
+    /** Looks up each host name that has no known address, and returns the names that still have none. */
     Set<String> unresolved(Set<String> hosts) {
         Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
         for (String host : hosts) {

@@ -13,7 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes the data path address health checks to the VIP, as it does client packets in direct server return. */
+/** Makes health checks reach a direct server return target as client packets do: with the VIP as their destination. */
 public record DsrCheckRoutes(CheckTable table) {
 
     public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * {@code bpf/mode/proxy_guard.h}.
  *
  * <p>NATs and stateful firewalls drop an out-of-window ACK, but pass what looks like a retransmitted handshake. So the
- * probe to the client is a SYN-ACK. The probe to the target is a SYN only if Weir is aborting the connection. Otherwise
- * it is an ACK, because a SYN could open a new connection that lacks the PROXY header.
+ * client gets a SYN-ACK. The target normally gets an ACK, because a SYN could open a new connection that lacks the
+ * PROXY header. The target gets a SYN only when Weir is aborting the connection.
  */
 public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);

@@ -52,8 +52,8 @@ public final class SourceUses {
     }
 
     /**
-     * Returns the source addresses that one proxy's targets see. Targets on this host are skipped, because they see the
-     * clients' own addresses, except when a connection is translated between IPv4 and IPv6.
+     * Returns the source NAT addresses that one proxy's targets see. A target on this host is included only if its
+     * connections are translated between IPv4 and IPv6, because otherwise it sees the clients' own addresses.
      */
     static List<SourceUse> of(
             Proxy proxy,
@@ -120,7 +120,7 @@ public final class SourceUses {
                 proxy.listen().address().isEmpty() && route.get().network().isPresent()
                         ? Stream.of(asVip, asHost)
                         : Stream.of(vip.isPresent() ? asVip : asHost);
-        // If IPv4 is translated to IPv6 or back, only the first VIP in the target's family can be the source.
+        // With IPv4/IPv6 translation, the source is either the first VIP of the target's family or a host address.
         boolean isFirstVip = proxy.listen().addresses().stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether a starting node has received its peers' state. The node takes no VIP before that. It waits as long as
- * replicated connections keep arriving, but gives up if they stall. If the node is excluded from the cluster, it waits
- * without a time limit. Once complete, the sync stays complete, even when more peers join.
+ * Tracks whether a starting node has received its peers' state. The node takes no VIP until then. The node gives up
+ * waiting if replicated connections stop arriving. This timeout does not apply while the node is excluded from the
+ * cluster. Once complete, the sync stays complete, even when more peers join.
  */
 public final class InitialSync {
 

@@ -336,8 +336,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /**
-     * Rolls all nodes back to the revision {@code parent}. Always throws afterwards, to report that a change failed. If
-     * {@code parent} was applied with {@code --confirm}, the timer for confirming it starts again.
+     * Rolls all nodes back to the revision {@code parent}, then always throws to report that {@code failed} did not
+     * run. If {@code parent} was applied with {@code --confirm}, its confirmation timer starts again.
      */
     private void revert(Header failed, Header parent, String failures) {
         try {

@@ -62,7 +62,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void an_ipv6_lockout_covers_the_clients_64_bit_prefix_and_no_other_address() {
+    void wrong_keys_from_an_ipv6_client_lock_out_only_its_own_64_bit_prefix() {
         exhaust("2001:db8:0:1::7");
         assertThat(attempt("2001:db8:0:1:abcd::8", KEY)).isEqualTo(WAIT);
         assertThat(attempt("2001:db8:0:2::7", KEY)).isEqualTo(RIGHT);

@@ -22,7 +22,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void a_non_local_bind_address_is_fatal_but_a_missing_second_interface_is_not() {
+    void a_non_local_bind_address_prevents_startup_but_one_missing_listener_interface_of_two_does_not() {
         String file = """
                 {:proxies [{:name "web" :listen {:interfaces ["lo" "weir-none0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:metrics {:enabled true :bind "203.0.113.7"} :admin-api {:enabled true}
@@ -44,7 +44,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void an_enabled_access_log_that_others_could_replace_is_reported() throws Exception {
+    void a_world_writable_access_log_directory_is_reported_if_the_log_is_enabled() throws Exception {
         Path logs = Files.createDirectory(directory.resolve("logs"));
         String settings = ":access-log {:enabled %s :path \"" + logs.resolve("access.log") + "\"}";
         assertThat(lacking("\"lo\"", settings.formatted(true))).noneMatch(line -> line.contains("logs"));

@@ -109,7 +109,7 @@ class HostLinksTest {
         "tun, false, true",
         "802.1Q VLAN Support, true, false",
     })
-    void on_old_kernels_xdp_redirect_support_depends_on_the_driver_and_on_whether_an_xdp_program_is_attached(
+    void on_old_kernels_redirect_support_is_inferred_from_the_driver_name_and_the_xdp_mode(
             String driver, boolean runsNative, boolean takes) {
         assertThat(HostLinks.takesFrames(driver, runsNative)).isEqualTo(takes);
     }

@@ -31,7 +31,7 @@ class ObservedChangesTest {
     }
 
     @Test
-    void a_changed_host_name_affects_only_proxies_that_use_it() {
+    void a_new_dns_result_affects_only_the_proxies_that_use_the_host_name() {
         ObservedChanges difference =
                 since(BEFORE.withNames(Map.of("api.example", List.of(IpAddress.parse("10.0.0.2")))));
 

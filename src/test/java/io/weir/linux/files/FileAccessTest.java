@@ -55,7 +55,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void a_file_in_a_sticky_directory_cannot_be_replaced() throws Exception {
+    void other_users_cannot_replace_a_file_in_a_sticky_directory() throws Exception {
         mode(folder, "rwxrwxrwx");
         Files.setAttribute(folder, "unix:mode", 041777);
         mode(file, "rw-------");
@@ -63,7 +63,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void access_to_a_symlink_depends_on_its_directory_and_its_target() throws IOException {
+    void access_through_a_symlink_depends_on_the_links_directory_and_on_the_file_it_points_to() throws IOException {
         mode(folder, "rwxr-xr-x");
         mode(file, "rw-r--r--");
         Path open = Files.createDirectory(directory.resolve("open"));

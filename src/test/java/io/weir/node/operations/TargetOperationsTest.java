@@ -62,7 +62,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_completes_with_the_last_connection_and_the_weight_stays_zero_until_undrain() throws Exception {
+    void a_drain_completes_when_the_last_connection_ends_and_the_weight_stays_zero_until_undrain() throws Exception {
         try (Subscription<DrainNotice> notices = loadBalancer.drains().subscribe(16);
                 Subscription<WeightsNotice> shares = loadBalancer.proxies().subscribe(16)) {
             Instant before = Instant.now();

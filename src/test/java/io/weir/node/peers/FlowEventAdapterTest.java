@@ -123,7 +123,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void when_weir_resets_an_idle_flow_peers_are_sent_the_deletion_and_the_idle_time() {
+    void an_idle_reset_is_replicated_as_a_deletion_that_includes_the_flows_idle_time() {
         Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
         adapter.seen(

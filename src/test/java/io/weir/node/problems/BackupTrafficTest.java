@@ -87,7 +87,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_for_a_vip_outside_the_local_subnets_causes_no_warning_on_the_master_of_any_vrrp_instance() {
+    void a_routed_vip_causes_no_warning_if_the_node_is_master_of_at_least_one_vrrp_instance() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

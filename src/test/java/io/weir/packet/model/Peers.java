@@ -54,8 +54,10 @@ final class Peers {
     }
 
     /**
-     * Stores a replica of a peer's flow, and returns whether it was stored. If this node forwards the same flow itself,
-     * it keeps the flow if its own record is newer or was active recently. Otherwise the peer becomes the owner.
+     * Stores a replica of a peer's flow, and returns whether it was stored.
+     *
+     * <p>This node may already forward the same flow itself. This node then stays the flow's owner if its own record is
+     * newer than the peer's, or was active recently. Otherwise the peer becomes the owner.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);

@@ -98,7 +98,7 @@ class ExplainerTest {
     }
 
     @Test
-    void per_datagram_is_explained_as_weighted_distribution_or_round_robin() {
+    void explain_shows_whether_a_per_datagram_proxy_distributes_by_weight_or_by_round_robin() {
         Node node = new Node(PER_DATAGRAM, "");
         assertThat(node.explain("target", UDP, CLIENT, Choice.DATAGRAM, SOURCE))
                 .containsExactly(
@@ -111,7 +111,7 @@ class ExplainerTest {
     }
 
     @Test
-    void the_traffic_shares_explained_for_per_datagram_mode_ignore_connection_limits() {
+    void explain_ignores_connection_limits_when_it_lists_the_target_shares_of_a_per_datagram_proxy() {
         Node node = new Node(PER_DATAGRAM, "");
         assertThat(node.explain("share", UDP, CLIENT, Choice.DATAGRAM, SOURCE))
                 .containsExactly("75.0 % to 10.0.0.1:80", "25.0 % to 10.0.0.2:80");
@@ -119,7 +119,7 @@ class ExplainerTest {
                 .contains("75.0 % to 10.0.0.1:80 while no target has reached :max-connections");
     }
 
-    /** In the second row, 10.9.0.2 is a peer's source address, as for a connection that began on that peer. */
+    /** The second row simulates a connection that began on a peer: 10.9.0.2 is that peer's source NAT address. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             10.9.0.1    | :source-addresses ["10.9.0.1"] :source-networks ["10.9.0.0/28"] | 10.9.0.1 lies in :source-networks, so the other nodes continue
@@ -129,7 +129,7 @@ class ExplainerTest {
             192.0.2.80  | :source-addresses ["192.0.2.80"]                                | is the same on all nodes
             192.0.2.251 | :source-networks ["10.9.0.0/28"]                                | end when routers send them to another node
             """)
-    void with_BGP_the_source_address_decides_whether_a_connection_survives_the_failure_of_its_node(
+    void with_BGP_explain_predicts_from_the_source_NAT_address_whether_a_connection_survives_a_failover(
             String source, String settings, String text) {
         assertThat(new Node(FULL_NAT, BGP + CLUSTER + settings).explain("failover", TCP, CLIENT, Choice.HASH, source))
                 .singleElement()
@@ -161,7 +161,7 @@ class ExplainerTest {
     }
 
     @Test
-    void a_source_address_in_another_family_than_the_client_is_explained_as_ipv4_ipv6_translation() {
+    void explain_mentions_ipv4_ipv6_translation_if_the_client_and_the_NAT_address_differ_in_family() {
         Node node = new Node(FULL_NAT, "");
         assertThat(node.explain("source", TCP, "2001:db8:1::7", Choice.HASH, SOURCE))
                 .containsExactly("the target sees 10.9.0.1; packets are translated from IPv6 to IPv4");
