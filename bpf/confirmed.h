@@ -18,9 +18,9 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether XDP must leave the packet to TC, because the NIC may have stripped a VLAN tag. TC still sees a stripped tag,
- * but XDP does not. The tag matters for packets that can change a flow's state: they are trusted only if their ingress
- * interface is known, and the tag identifies that interface.
+ * Whether XDP must leave the packet to TC, because the NIC may have stripped a VLAN tag that only TC can still see.
+ * This matters only for packets that can change a flow's state. Weir trusts such a packet only if it arrived on the
+ * expected interface, and without the tag, XDP cannot tell which VLAN interface that was.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
@@ -35,17 +35,18 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 }
 
 /*
- * Records activity in flow->seen for a packet without SYN, FIN or RST, at most once a second. The update also clears
- * the flag FLOW_RESET, which an earlier RST may have set. Traffic that arrives a second after an RST shows that the RST
- * was forged, or that a new connection has begun.
+ * Handles a packet without SYN, FIN or RST by updating flow->seen, at most once a second. Each update also clears the
+ * flag FLOW_RESET, which an earlier RST may have set. The flag is obsolete because traffic continues a second after the
+ * RST: either the RST was forged, or a new connection has begun.
  */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
-		 * This flow was taken over from a peer, and FLOW_PROMOTED has protected it from an idle reset so far.
-		 * Update flow->seen before clearing that flag, or the expiry timer could reset the flow in between.
+		 * This is the flow's first packet since the flow was taken over from a peer. Until now, FLOW_PROMOTED
+		 * has kept the expiry timer from resetting the connection as idle. Update flow->seen before clearing
+		 * the flag, or the timer could reset the connection between the two steps.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
@@ -66,7 +67,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 	mode_note_fin(context, &scratch->packet, flow, direction);
 	closing = mode_close(context, &scratch->packet, flow, direction);
 	/*
-	 * Update flow->seen first. With the old time, the short timeout of FLOW_CLOSING could expire the flow at once.
+	 * Update flow->seen before the state changes. FLOW_CLOSING has a short timeout, so with an old timestamp the
+	 * flow could expire at once.
 	 */
 	flow->seen = jiffies();
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
@@ -101,8 +103,9 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 }
 
 /*
- * Whether the next connection from this client port must select its target again, because this flow ended with an RST.
- * Reusing this flow's target would bypass round robin, connection limits and retries.
+ * Whether a new connection from this flow's client port must go through target selection instead of reusing the flow's
+ * target. This is so if the flow ended with an RST, and reusing its target would bypass round robin, connection limits
+ * or retries.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -144,7 +147,8 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	if (hook_made_syn()) /* our SYN proxy retransmitted this SYN just as another CPU confirmed the flow */
+	/* Weir's SYN proxy made this SYN itself. It retransmitted the SYN just as another CPU confirmed the flow. */
+	if (hook_made_syn())
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
 	if (is_denied(&scratch->packet, service))
@@ -199,10 +203,12 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether this DSR packet was forwarded by a peer node to the server that runs on this host. If so, the VIP has moved
- * to the peer, and this node's flow is stale. The packet must go to the local server, and not be balanced a second
- * time. A SYN also ends the stale flow. Other packets do not refresh the flow, so it becomes idle on this node, and the
- * peer can then take it over.
+ * Whether a peer node forwarded this direct server return packet to the server that runs on this host. That means that
+ * the VIP has moved to the peer, so this node's flow is stale. The packet must go to the local server, and must not be
+ * balanced a second time.
+ *
+ * If the packet is a SYN, the stale flow is ended. Any other packet leaves the flow's timestamp unchanged, so that the
+ * flow becomes idle here and the peer can take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -242,7 +248,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return track_syn(scratch, flow);
 	if (mode_confirmed_needs_probe(context, &scratch->packet, flow))
 		return STEP_GUARD_PROBE;
-	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or RST may be forged, so do not wake the flow */
+	/* A SYN or RST may be forged, so it must not reactivate a flow that has passed its idle timeout. */
+	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST)))
 		wake_if_silent(scratch, flow);
 	if (packet->tcp_flags & (TCP_FIN | TCP_RST))
 		track_close(context, scratch, flow, DIRECTION_FORWARD, settings);
@@ -298,9 +305,9 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 /*
  * Checks a target's reply on a flow that uses the PROXY protocol; see mode/proxy_guard.h.
  *
- * A SYN-ACK on this confirmed flow usually means that the target has lost the connection. But the SYN-ACK may also be a
- * late duplicate. So it only marks the flow as reset (FLOW_RESET), and a later packet from the target can clear that
- * mark. An RST from the target closes the flow for good.
+ * The handshake of this flow is complete, so a SYN-ACK usually means that the target has lost the connection. But the
+ * SYN-ACK could also be a late duplicate. Therefore it only sets the flag FLOW_RESET, which a later packet from the
+ * target can clear. In contrast, an RST from the target closes the flow permanently.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

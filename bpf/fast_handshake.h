@@ -38,7 +38,10 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
 }
 
-/* Returns a target's counters, which include its cached next hop. NULL if that hop is stale or unusable from XDP. */
+/*
+ * Returns a target's counters, which also hold its cached next hop. Returns NULL if the next hop is stale, or if XDP
+ * cannot send packets to it.
+ */
 static __always_inline struct target_counters *reachable_target(const struct packet *packet, __u32 index,
 								const struct settings *settings)
 {
@@ -190,8 +193,9 @@ static __always_inline bool read_sole_record(struct unlocked_read *read, struct 
 }
 
 /*
- * Copies the flow record for a target's reply in full NAT to "entry". The reply's destination port identifies the flow.
- * So, unlike read_sole_record(), this works even if the client has other records.
+ * Finds the full NAT flow that a target's reply belongs to, and copies its record to "entry". The lookup uses the
+ * reply's destination port, which is unique to the flow. So, unlike read_sole_record(), this function works even if the
+ * table has several records for the client's address and port.
  */
 static __always_inline bool read_record_by_port(struct unlocked_read *read, struct flow_entry *entry,
 						const struct packet *packet, const struct settings *settings)
@@ -246,8 +250,8 @@ __noinline int forward_syn_ack(hook_context *context, struct scratch *scratch)
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	counters = counters_of(entry->flow.target);
 	/*
-	 * Reverse path check: the SYN-ACK must arrive on the interface that leads to the target, according to the
-	 * cached next hop. If it does not, or the cache is stale, balance() decides.
+	 * Reverse path check: the SYN-ACK must arrive on the interface of the target's cached next hop. If it arrives
+	 * on another interface, or the cached next hop is stale, leave the packet to the slow path.
 	 */
 	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
 		return SLOW_PATH;
@@ -287,16 +291,21 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	     !fits_with_tunnel(&packet, &entry->flow, &counters->hop)))
 		return SLOW_PATH;
 	handshake_us = entry->flow.handshake; /* read before entry_confirm() overwrites the field */
-	/* Apply ON_SYN_ACK too: with direct server return, this host never sees the SYN-ACK that precedes the ACK. */
+	/*
+	 * Apply the event ON_SYN_ACK before ON_CONFIRM. With direct server return, this host never sees the SYN-ACK, so
+	 * the event has not been applied yet.
+	 */
 	entry_confirm(entry, flow_next(flow_next(read.word, ON_SYN_ACK, 0), ON_CONFIRM, 0));
 	if (!write_if_unchanged(&read, entry))
 		return SLOW_PATH;
-	count_half_open(entry->flow.target, -1); /* the slow path decrements this count in record_store() */
+	/* The flow is no longer half-open. The slow path does this decrement in record_store(). */
+	count_half_open(entry->flow.target, -1);
 	count_handshake(counters, flow_proxy(&entry->flow), entry->flow.target, HANDSHAKE_COMPLETED);
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
 		/*
-		 * The purpose of this flush is to create the flow's element in the map "totals", as in the slow path.
+		 * Call totals_flush() only because it creates the flow's entry in the map "totals". The slow path does
+		 * the same.
 		 */
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);

@@ -16,8 +16,8 @@ enum link_flag {
 	LINK_SCATTERED = 2, /* the interface also accepts multi-buffer XDP frames */
 	LINK_STACKED = 4, /* the interface is a VLAN device, bridge or bond, stacked on other interfaces */
 	/*
-	 * XDP may mistake a VLAN's frame for an untagged frame. The flag is set if the NIC strips VLAN tags before XDP
-	 * runs, and this interface or its bond has VLAN devices.
+	 * XDP may mistake a VLAN's frame for an untagged frame on this interface. This flag is set if two conditions
+	 * hold: the NIC strips VLAN tags before XDP runs, and the interface or its bond has VLAN devices.
 	 */
 	LINK_UNTAGS = 8,
 	LINK_OURS = 16, /* one of our XDP programs is attached to the interface */
@@ -100,7 +100,8 @@ enum settings_flag {
 	SETTINGS_KEYED = 64, /* select targets with a keyed hash, using settings.hash_key */
 	SETTINGS_PROTECT = 128, /* drop client packets addressed to a target instead of a VIP, see output/guard.h */
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
-	SETTINGS_RETIRING = 512, /* some interface has lost its listeners and is in the map retiring_links */
+	/* Some interface no longer has listeners, and is listed in the map "retiring_links". */
+	SETTINGS_RETIRING = 512,
 };
 
 /*
@@ -113,7 +114,10 @@ struct settings {
 	__u32 hz;	  /* jiffies in a second */
 	__u32 buckets;	  /* the number of buckets in the flow table */
 	__u64 table_key;  /* the secret key of the flow table's hash; it never changes while the table exists */
-	/* A filter for interfaces that strip VLAN tags or are bond members. Each one sets bit (index % 32). */
+	/*
+	 * A bit mask of the interfaces that need special handling, because they strip VLAN tags or are bond members.
+	 * Each such interface sets bit (interface index % 32).
+	 */
 	__u32 special_interfaces;
 	__u32 seed;	  /* the seed of the hash that selects targets; the same on all nodes of a cluster */
 	__u32 established_timeout;
@@ -123,9 +127,11 @@ struct settings {
 	/* The maximum number of flows that this node forwards. The table has room for as many replicas from peers. */
 	__u32 max_flows;
 	/*
-	 * The number of flows at which the table counts as nearly full. When all flows together reach this number, no
-	 * more UDP or DSR (direct server return) flows are added. When the TCP flows without DSR alone reach it, a flow
-	 * expires soon after its client's RST, even though the RST may be forged.
+	 * The number of flows at which the table counts as nearly full. Two counts are compared with it:
+	 *
+	 * - If the count of all flows reaches it, no more UDP or DSR (direct server return) flows are added.
+	 * - If the count of non-DSR TCP flows reaches it, a client's RST makes its flow expire soon. Normally the flow
+	 *   is kept, because the RST may be forged.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
@@ -149,7 +155,8 @@ struct settings {
 	__u64 ranges;	  /* bit n is set if some listener's port range overlaps the ports from 1024 * n to 1024 * n + 1023 */
 	__u64 hash_key[2]; /* with SETTINGS_KEYED: the secret key for target selection, the same on all nodes of a cluster */
 	__u64 namespace;  /* the cookie of the daemon's network namespace */
-	__u32 ports_first; /* the first port of the range for source NAT; the range wraps from 65535 to 1024 */
+	/* The first port of the range for source NAT. If the range extends past port 65535, it continues at 1024. */
+	__u32 ports_first;
 	__u32 ports_count;
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
@@ -160,7 +167,8 @@ struct settings {
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
-	__u32 tcp_retention; /* an idle flow is kept at least this long, while the table has spare capacity */
+	/* The minimum time for which an idle TCP flow is kept, provided that the flow table has spare capacity. */
+	__u32 tcp_retention;
 	__u32 udp_retention;
 	/* A cache of the map "local_macs", with one MAC per interface. It is indexed by interface index % 16. */
 	__u64 local_macs[LOCAL_MAC_SLOTS];
@@ -171,8 +179,8 @@ struct settings {
 	 */
 	__u64 datagram_ports;
 	/*
-	 * A hint that tells the fast path which IPv4 listeners have IPv6 targets. Each listener hashes to one bit, see
-	 * cross_family_bit(). The bit is set once the listener has forwarded to an IPv6 target. A wrong bit is
+	 * A hint for the fast path about which IPv4 listeners have IPv6 targets. Each listener hashes to one bit, see
+	 * cross_family_bit(). The data path sets that bit when the listener forwards to an IPv6 target. A wrong bit is
 	 * harmless: it costs only a few more comparisons in the flow table.
 	 */
 	__u64 cross_family_listeners;
@@ -236,7 +244,8 @@ WEIR_ASSERT_SIZE(struct event, 128);
 /* The state of the expiry timer. The timer scans the flow table, a few buckets (a "slice") per run. */
 struct expiry {
 	struct bpf_timer timer;
-	__s64 flows; /* the number of this node's own flows; a flow counts from when it is established until freed */
+	/* The number of this node's own flows. A flow is counted from when it is established until it is freed. */
+	__s64 flows;
 	/* The number of this node's UDP and direct server return flows. Their client addresses may be forged. */
 	__s64 datagrams;
 	__u64 expired;	 /* flows that were freed since the map was created */

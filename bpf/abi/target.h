@@ -85,12 +85,19 @@ struct target_counters {
 	struct hop hop;	  /* the next hop to the target, shared by its flows and looked up once a second */
 	__u32 hop_checked; /* when "hop" was looked up */
 	__u32 hop_arrival; /* the incoming interface of the packet for which "hop" was looked up */
-	/* The IDs of the first proxies that sent traffic to this target, or 0 if unused. See count_traffic(). */
+	/*
+	 * The IDs of the first PROXY_SLOTS proxies that sent traffic to this target. An unused element is 0. See
+	 * count_traffic().
+	 */
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
 	__u64 connections;	  /* the total number of flows that have been confirmed */
 	__s64 active;		  /* the current number of established and closing flows; for open connections, see struct load */
-	__s64 half_open;	  /* currently unconfirmed flows, including those that a full table left unconfirmed */
+	/*
+	 * The current number of unconfirmed flows. This includes flows that could not be confirmed because the table
+	 * was full.
+	 */
+	__s64 half_open;
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
 	__u64 handshakes;	  /* completed handshakes */
 	__u64 handshake_resets;	  /* SYNs that the target answered with an RST */
@@ -122,7 +129,10 @@ struct connection_counts {
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
-	/* This proxy's traffic and handshakes. Used only if the proxy is not listed in target_counters.proxies. */
+	/*
+	 * The traffic and handshakes of this proxy with this target. They are counted here only if the proxy has no
+	 * slot in target_counters.proxies.
+	 */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;
 };

@@ -13,8 +13,9 @@
 #include "mode/source_port.h"
 
 /*
- * The smallest path MTU that is reported to a full-NAT target. The target keeps one path MTU per remote address (RFC
- * 1191 section 6.2). Many clients share each translated source address, so one client's small MTU would apply to all.
+ * Weir never reports a smaller path MTU than this to a full NAT target. The target keeps one path MTU per remote
+ * address (RFC 1191 section 6.2), and many clients share each NAT source address. Without this lower limit, one client
+ * with a tiny MTU would shrink the packets of all those clients.
  */
 #define SHARED_MTU_MIN 1280
 
@@ -34,9 +35,9 @@ static __always_inline bool is_in_network_of(const struct target *target, const 
 }
 
 /*
- * Whether a target is on this host. A local target normally gets no full NAT, for two reasons. Its replies reach the
- * data path even without source NAT. And source NAT would give its incoming packets one of this host's addresses as
- * their source, so the kernel would drop them as martians.
+ * Whether a target is on this host. Weir normally does not translate the source address for a local target. The
+ * translation is unnecessary, because the target's replies pass through the data path anyway. It is also harmful: the
+ * target's incoming packets would have a local source address, so the kernel would drop them as martians.
  */
 __noinline bool is_on_this_host(struct target *target)
 {
@@ -52,10 +53,11 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 		return false;
 	/*
 	 * Translate the source if the client and the target are both on this host, as when a Kubernetes node calls its
-	 * own API server. Otherwise the connection would break at a failover. The client's packets would go to the peer
-	 * that now has the VIP, and the peer would forward them back here. They would arrive with this host's own
-	 * address as their source, so the kernel would drop them. A loopback client needs no translation, because its
-	 * packets never leave this host.
+	 * own API server. This lets the connection survive a failover. After a failover, the client's packets go to the
+	 * peer that now has the VIP, and the peer forwards them back to this host. Without translation, they would
+	 * still have this host's address as their source, so the kernel would drop them.
+	 *
+	 * A client with a loopback address needs no translation, because its packets never leave this host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -63,8 +65,8 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Returns the index of the listener's first VIP of the target's family, or SOURCE_NONE if the target's subnet does not
- * contain that VIP.
+ * Chooses a VIP as the NAT source address for IPv4/IPv6 translation. The candidate is the listener's first VIP in the
+ * target's address family. Returns its index in the map "sources", or SOURCE_NONE if it is outside the target's subnet.
  */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
@@ -78,8 +80,8 @@ static __always_inline __u8 vip_for_other_family(const struct service *service, 
  * Sets up a new flow for full NAT and chooses its NAT source address. may_be_local is false if the target is known to
  * be on another host.
  *
- * The address that the client connected to can serve as the source, but only if this host owns that address. A listener
- * without a VIP also accepts packets for other hosts, so for such a listener the ownership is checked.
+ * The address that the client connected to can be the NAT source address only if this host owns it. A VIP is assumed to
+ * be owned. A listener without a VIP also accepts packets for other hosts, so its destination address is checked.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
 						  const struct target *target, bool may_be_local)
@@ -96,8 +98,8 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	/*
 	 * Use the VIP as the NAT source address in two cases:
 	 * - The VIP is in the target's subnet.
-	 * - The target is on this host, so there is no route whose source address could be used. The client is then on
-	 *   this host too (see translates_source()), which proves that the VIP is reachable from the target.
+	 * - The target is on this host, so no route supplies a source address. A local target gets full NAT only for
+	 *   local clients (see translates_source()). The client has reached the VIP, so the target can reach it too.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
@@ -112,9 +114,9 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 }
 
 /*
- * Builds the lookup key for a full-NAT reply, taking the client's address from the flow that the port index points to.
- * Returns false if the index has no such flow. The flow is read without a lock; if it changes concurrently, the lookup
- * with this key finds nothing.
+ * Builds the flow table key for a reply in full NAT. The reply does not contain the client's address, so the address is
+ * read from the flow that the port index lists for the reply's destination port. Returns false if there is no such
+ * flow. That read takes no lock. If the flow changes concurrently, the resulting key simply matches nothing.
  */
 __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struct flow_key *key)
 {
@@ -177,8 +179,8 @@ static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Sets an ICMP error's source to the flow's translated address, even if a router sent the error. With any other source
- * address, the network may drop the packet.
+ * Sets the source of an ICMP error to the flow's address after translation. This also applies to an error from a
+ * router, because the network might drop the forwarded error if it kept the router's source address.
  */
 static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
 {
@@ -203,9 +205,9 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet could end up in another client's old connection at the target. NAT source ports are reused,
- * and only the target's SYN-ACK proves that the port's previous connection is gone. is_direct_reply() protects the
- * opposite direction: it keeps the old connection's data from reaching the new client.
+ * Whether a client's packet could end up in another client's old connection at the target. This can happen because NAT
+ * source ports are reused. Until the target answers with a SYN-ACK, it may still have the old connection on this flow's
+ * port. In the opposite direction, is_direct_reply() keeps the old connection's data from reaching the new client.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -214,9 +216,10 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Handles a FIN in a full NAT flow. If the target is the side that closes first, its socket will enter TIME-WAIT and
- * block the flow's NAT source port, so this function marks the port accordingly. acknowledges_fin is true if the packet
- * comes from the target and acknowledges the client's FIN.
+ * Handles a FIN in a full NAT flow. If the target closes first, its socket enters TIME-WAIT, which blocks reuse of the
+ * flow's NAT source port. This function then marks the port as being in TIME-WAIT.
+ *
+ * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					      enum direction direction, bool acknowledges_fin)

@@ -31,12 +31,12 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 }
 
 /*
- * Whether a peer reports a DSR connection as open although this node has seen the client close it. This happens if the
- * peer took over the connection before this node could replicate the FIN. Only the local flow then records the close,
- * so the local flow must be kept until the peer has been told.
+ * Whether a peer reports a direct server return (DSR) connection as open, although this node has seen the client close
+ * it. This happens if the peer took over the connection before this node could replicate the FIN. Only this node then
+ * knows of the close, so it must keep its flow until it has sent the close to the peer.
  *
- * In other modes, a node finds out about a missed close by sending a keepalive probe to the target. That can fail in
- * full NAT; see is_peer_current() and is_closing_here().
+ * The other forwarding modes normally detect a missed close by a keepalive probe to the target. In full NAT the probe
+ * can fail to detect it; see is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -46,9 +46,9 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer reports a full NAT connection as open although it is closing on this node. The peer's flow must then
- * not be stored as a replica. The replica would need the same NAT source port as the local flow, and would evict it.
- * But the local flow must stay until the peer has learned of the close.
+ * Whether a peer reports a full NAT connection as open although it is closing on this node. If so, the caller must not
+ * store the peer's flow as a replica. The local flow must stay until the peer has learned of the close, and the replica
+ * would evict it, because both need the same NAT source port.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -64,16 +64,17 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
 }
 
 /*
- * Decides whether this node or a peer owns a flow that both have. Returns ORDER_KEPT if the local flow wins.
+ * Decides which node owns a flow when this node and a peer both have a flow with the same addresses and ports. Returns
+ * ORDER_KEPT if the local flow wins. The first rule that applies decides:
  *
- * - If both flows are the same connection, the node that saw the latest packet wins. But the local flow always wins if
- *   it saw a packet in the last two seconds, because flow.seen is too coarse to compare such recent times.
- * - If they are different connections with the same addresses and ports, the newer connection wins.
- * - A local flow that is closing is ignored and left to expire. But in full NAT, the closing flow wins if the peer
- *   reports the same connection as open; see is_closing_here().
+ * 1. A local flow that is closing wins only if is_closing_here() is true. Otherwise it is left to expire.
+ * 2. If the two flows are different connections, the newer connection wins.
+ * 3. The local flow wins if it saw a packet in the last two seconds, because flow.seen is too coarse to compare such
+ *    recent times. It also wins if peer_missed_close() is true.
+ * 4. The node that saw the latest packet wins.
  *
- * If give_up is set, a local flow that loses is ended. No event is written, because the connection continues on the
- * peer.
+ * If give_up is set, a local flow that loses by rule 2 or 4 is ended. No event is written, because the connection
+ * continues on the peer.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
@@ -101,9 +102,9 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer reports a connection that has already ended. This is the case if another peer owns a newer connection
- * from the same client address and port. The reporting peer can miss a connection's end during a network partition, or
- * when it takes over the flows of a dead node.
+ * Whether a peer's report is about a connection that has already ended. Weir assumes so if a different peer owns a
+ * newer connection from the same client address and port. The reporting peer may have missed the end during a network
+ * partition, or may have taken the ended flow over from a dead node.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -143,7 +144,10 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	count_shadow(order->owner, 1);
-	/* End the local flow only now that the peer's replica is inserted, so that packets always find one of them. */
+	/*
+	 * The local flow is ended only after the peer's replica has been inserted. That way, a packet always finds
+	 * either the local flow or the replica.
+	 */
 	result = resolve_ownership(order, entry, true);
 	if (result == ORDER_DONE && !port_adopt(entry, settings))
 		result = ORDER_REFUSED;
@@ -205,11 +209,12 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a peer's flow as soon as its replica arrives, if this node already forwards that connection. This happens
- * if the connection's packets arrived before the replica, so that this node adopted the connection mid-stream.
+ * Takes over a peer's flow as soon as the flow's replica arrives, if this node is already forwarding the connection.
+ * That is the case if the connection's packets reached this node before the replica did, and this node picked the
+ * connection up mid-stream.
  *
- * Normally a node takes over a replica when the next packet arrives. But this connection may have closed already, so
- * there may be no next packet. Without a takeover, the peer would count the connection as open until it times out.
+ * Normally, the takeover happens at the connection's next packet. But this connection may have closed already, and then
+ * no more packets come. Without a takeover, the peer would count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -18,7 +18,8 @@
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
 /*
  * A TCP segment is queued only if fewer than this many packets are waiting. The rest of the queue is reserved for IP
- * fragments. Waiting packets loop through a rate-limited veth pair, and this limit keeps one loop below 13 ms.
+ * fragments. The waiting packets circulate through a rate-limited veth pair, so more packets make each round slower.
+ * With this many packets, a round takes less than 13 ms.
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */

@@ -18,7 +18,7 @@
 #define ADJUST_ROOM_MAX 0xfff /* the most bytes that bpf_skb_adjust_room() adds in one call */
 #define SPLIT_MARK 0x66726167 /* replaces SENT_MARK_0 in a packet that is being split */
 
-/* The indices in skb->cb that track a packet's fragmentation. cb[0] and cb[1] hold the marks that identify it. */
+/* The indices in skb->cb that track a packet's fragmentation. cb[0] and cb[1] mark the packet as being fragmented. */
 enum splitting {
 	SPLIT_SIZE = 2, /* the payload bytes of each fragment but the last */
 	SPLIT_DONE = 3, /* the payload bytes in earlier fragments */
@@ -59,8 +59,9 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * The re-injected packet passes generic XDP, which cannot read our mark in skb->cb. Set the More Fragments
-	 * flag, because XDP passes fragments on to TC.
+	 * On re-injection, the packet may pass through our XDP program in generic mode. XDP cannot read the mark in
+	 * skb->cb, and would treat the packet as new. XDP always leaves fragments to TC, so set the More Fragments
+	 * flag.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;

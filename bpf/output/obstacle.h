@@ -18,9 +18,10 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Returns the reason code that decides how a packet is sent to a link-local target. A packet that would need the
- * kernel's stack, such as an oversized one, gets a code that drops it. The stack could not deliver the packet anyway:
- * it would look for the link-local address on the incoming interface, not on the target's interface.
+ * Decides whether a packet can be redirected to a link-local target, and returns a reason code. Packets that only the
+ * kernel's stack could handle, such as oversized ones, get REASON_LINK_UNREACHABLE and are dropped. Passing them to the
+ * stack would not help: it would look for the link-local address on the incoming interface, not on the target's
+ * interface.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -83,13 +84,13 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply that cannot be redirected must be passed to the kernel's stack without being translated first. There
- * are three cases:
+ * Whether a reply that cannot be redirected must be passed untranslated to the kernel's stack. This is so in three
+ * cases:
  *
- * - The stack will reject the reply, and send an ICMP error to the reply's source address. The error must go to the
- *   target, so that address must not be changed to the VIP.
- * - The program weir_egress will translate the reply on the outgoing interface. It can do so only if the reply is not
- *   encapsulated in a tunnel there.
+ * - The stack will reject the reply, and send an ICMP error to the reply's source address. The error must reach the
+ *   target, so the source must still be the target's address.
+ * - The reply will leave without tunnel encapsulation through an interface that runs the program weir_egress. That
+ *   program then translates it.
  * - The VIP is an address of this host. After translation, the reply would have a local source address, and the kernel
  *   would drop it as a martian.
  */

@@ -52,9 +52,9 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
 }
 
 /*
- * Returns "length" unchanged, but in a form whose bounds the verifier knows. A comparison is not enough: before Linux
- * 6.3, the verifier forgets bounds from a comparison when a register is copied. It does keep bounds that come from a
- * mask and an addition. "length" must be at least the size of an IPv4 header.
+ * Returns "length" unchanged, but recomputes it with a mask and an addition, so that the BPF verifier knows its bounds.
+ * A simple range check is not enough: before Linux 6.3, the verifier forgets the result of that check when the register
+ * is copied. "length" must be at least the size of an IPv4 header.
  */
 static __always_inline __u32 answer_bound(__u32 length)
 {
@@ -120,7 +120,11 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 
 		if (part > CHECKSUM_PART)
 			part = CHECKSUM_PART;
-		barrier_var(part); /* stops the compiler from dropping the mask below, which old verifiers need */
+		/*
+		 * Stop the compiler from optimizing away the mask below. Old BPF verifiers need the mask to bound
+		 * "part".
+		 */
+		barrier_var(part);
 		part &= 511;
 		sum += bpf_csum_diff(NULL, 0, (__be32 *)(answer->packet + answer_header_length(packet) + at), part, 0);
 	}
@@ -219,9 +223,11 @@ struct answer_tag {
 };
 
 /*
- * Pops the outermost VLAN tag if there is still a tag in the frame's data. The BPF helpers that resize a packet need
- * the IP header right after the Ethernet header, so only the one tag in the socket buffer's metadata may remain. Each
- * pop removes that tag, and moves the next tag from the frame's data to the metadata.
+ * Pops the outermost VLAN tag, unless the IP header already follows the Ethernet header directly. The BPF helpers that
+ * resize a packet require that layout.
+ *
+ * At TC, the outermost tag is in the socket buffer's metadata, and inner tags are in the frame's data. Each pop removes
+ * the tag in the metadata, and moves the next tag from the frame's data to the metadata.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -236,9 +242,9 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes the packet so that "length" bytes follow the Ethernet header. Also cancels any pending checksum offload. The
- * kernel cancels an offload only if the start of the checksummed data is removed. So the packet is first made too long,
- * and then the excess is cut from the front.
+ * Resizes the packet so that "length" bytes follow the Ethernet header, and cancels any pending checksum offload. The
+ * kernel cancels the offload only when the bytes at which the checksum starts are removed from the packet. To force
+ * that, the packet is first extended at its end, and then the excess is cut from its front.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -289,8 +295,9 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Handles a TCP segment of a deleted flow by resetting the segment's receiver. Turns the segment into an RST and
- * injects a copy at ingress, from where the data path forwards it to the receiver (see track_deleted()).
+ * Handles a TCP segment of a flow that Weir has deleted, for example at an operator's request. Turns the segment into
+ * an RST, and injects a copy of the RST at ingress. The data path then forwards the copy to the endpoint that the
+ * segment was meant for (see track_deleted()).
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -309,12 +316,12 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error. IPv6 has two special cases, which both get the minimum IPv6
- * MTU.
+ * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. For IPv6, the minimum
+ * IPv6 MTU is reported instead in two cases:
  *
- * The first is a client on this host, which sends packets of up to 64 kB to a local address. Linux ignores an MTU that
- * is reported for a local IPv6 address, unless it is below the MTU of that address's interface. The second is a next
- * hop whose MTU is below the IPv6 minimum, which is possible if the packets are translated to IPv4.
+ * - The client is on this host. It sends packets of up to 64 kB to a local address, and Linux accepts a reported MTU
+ *   for a local IPv6 address only if it is below the MTU of that address's interface.
+ * - The next hop's MTU is below the IPv6 minimum. This is possible if the packets are translated to IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

@@ -167,7 +167,10 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 {
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
-	/* For IPv4, new addresses do not affect the ICMP checksum: the quoted IP header's own checksum offsets them. */
+	/*
+	 * In IPv4, the address change does not affect the ICMP checksum, because the updated checksum in the quoted IP
+	 * header cancels it out.
+	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 
 	if (!rewrite_network(context, packet->family, quote->network, &rewrite->destination, &rewrite->source, false) ||

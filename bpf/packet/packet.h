@@ -121,8 +121,9 @@ static __always_inline bool is_fragment(const struct packet *packet)
 }
 
 /*
- * Whether this host may fragment the packet. IPv4 UDP datagrams that this host sends may be fragmented even with DF:
- * Linux learns no path MTU for the loopback interface, so an ICMP error would not make the sender fragment them.
+ * Whether this host may fragment the packet. The DF flag is ignored for IPv4 UDP datagrams from a client on this host.
+ * Weir cannot make such a client fragment them itself by sending an ICMP error, because Linux learns no path MTU for
+ * the loopback interface.
  */
 static __always_inline bool allows_fragmentation(const struct packet *packet)
 {
@@ -153,7 +154,8 @@ static __always_inline struct tcphdr *tcp_header(const hook_context *context, co
 {
 	__u32 offset = packet->transport;
 
-	barrier_var(offset); /* keeps offset in a register: old verifiers forget the range of a copy on the stack */
+	/* Keep "offset" in a register. Old BPF verifiers forget a value's bounds when it is spilled to the stack. */
+	barrier_var(offset);
 	return packet_at(context, offset, sizeof(struct tcphdr));
 }
 

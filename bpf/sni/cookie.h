@@ -21,9 +21,9 @@
 #define COOKIE_SACK 16
 
 /*
- * Returns the rounded MSS that a SYN cookie encodes in three bits. It is used only if the exact MSS is no longer
- * cached; see exact_mss_slot(). The eight possible values are packed into constants, because an array would need an
- * extra map. The lowest value, 48, is the smallest MSS that Linux sends.
+ * Decodes the client's rounded MSS from three bits of a SYN cookie. The rounded MSS is used only if the exact MSS is no
+ * longer cached; see exact_mss_slot(). The eight possible values are packed into two constants, because an array would
+ * need an extra BPF map. The lowest value, 48, is the smallest MSS that Linux sends.
  */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {
@@ -44,10 +44,12 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * Returns the length of a SYN cookie period in jiffies. A cookie is valid in the period in which it was issued, and in
- * the next one. A period is at least as long as the ClientHello timeout, so that the cookie stays valid while Weir
- * waits for the ClientHello. Weir needs the cookie to validate that segment if the client's ACK was lost, or if the
- * handshake's table entry was evicted.
+ * Returns the length of a SYN cookie period in jiffies. A cookie is valid during the period in which it was issued, and
+ * during the next one.
+ *
+ * A period is at least as long as the ClientHello timeout, so that the cookie is still valid when the ClientHello
+ * arrives. The cookie is the only way to validate the ClientHello if the client's ACK was lost, or if the handshake's
+ * table entry was evicted.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {

@@ -128,9 +128,11 @@ final class DrivenNode implements AutoCloseable {
     /**
      * Completes the handshakes of {@code flows} connections, numbered from 0.
      *
-     * @return a reply from the target on the last connection. The driver overwrites the client's address and port in
-     *     every frame, but must not do so here, because it does not know the port after NAT. So the returned frame
-     *     directs those writes to its source MAC address, which nothing reads
+     * <p>The driver writes a client address and port into every frame, at offsets that the frame specifies. That would
+     * corrupt the returned reply, because the driver does not know the port after NAT. So the reply's offsets point
+     * into its source MAC address, which nothing reads.
+     *
+     * @return a reply from the target on the last connection
      */
     Driver.Step establish(Addresses net, int flows) throws Exception {
         return router.inside(Router.BALANCER, () -> {
@@ -150,8 +152,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // The driver replaces only the last 32 bits of the reply's destination address. With full NAT, the template
-        // must therefore already contain the upper bits of the NAT source addresses.
+        // The driver fills in only the last 32 bits of the SYN-ACK's destination address. In full NAT, that destination
+        // is a NAT source address, so the template frame must already contain the address's upper bits.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
@@ -161,8 +163,9 @@ final class DrivenNode implements AutoCloseable {
 
     /**
      * Opens {@code flows} connections, numbered from {@code first}, and returns the median time per handshake in
-     * nanoseconds. Each packet needs its own system call, so that a packet that XDP passes on can then be given to TC.
-     * Each call also includes the cost of reading the clock, so the result is useful only for comparisons.
+     * nanoseconds. Each packet is sent by a separate system call, so that this method can run the TC program on the
+     * packets that XDP passes on. The result includes the cost of reading the clock for each packet, so it is useful
+     * only for comparisons.
      */
     double measureSingleHandshakes(Addresses net, int first, int flows) throws Exception {
         Frame syn = Frame.toVip(net, Frame.SYN, 1, 0).withoutPayload(net);
@@ -272,9 +275,9 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Returns the median time that the TC program takes per packet, in nanoseconds. The program modifies the packet, so
-     * the kernel cannot repeat the run, and each run needs its own system call. Each run then also includes the cost of
-     * reading the clock, so the result is useful only for comparisons.
+     * Returns the median time that the TC program takes per packet, in nanoseconds. The result is useful only for
+     * comparisons, because it includes the cost of reading the clock for each packet. That cost cannot be spread over a
+     * batch: the program modifies the packet, so each run needs a system call with a fresh copy.
      */
     double measureTc(Driver.Step step, int packets) throws Exception {
         TestRun run = TestRun.skb(step.frame().bytes(), step.interfaceIndex(), step.interfaceIndex());

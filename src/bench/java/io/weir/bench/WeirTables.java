@@ -56,7 +56,8 @@ final class WeirTables implements AutoCloseable {
     private static final int SLOTS = 65537;
 
     /**
-     * The ratio between a target group's offsets in two BPF maps: {@code slots} (Maglev tables) and {@code members}.
+     * A target group's offset in the BPF map {@code members} is its offset in the map {@code slots} (the Maglev
+     * tables), divided by this number.
      */
     private static final int SLOTS_A_MEMBER = 16;
 
@@ -335,8 +336,8 @@ final class WeirTables implements AutoCloseable {
             }
             groups.writeLong(net.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
         }
-        // A target group's entry in the map "members" has two counts, followed by the target indices. Here, 1 target
-        // accepts new connections, and 0 targets serve only their existing UDP flows.
+        // A target group's entry in the map "members" consists of the number of active targets (here 1), the number of
+        // targets that only keep their existing UDP flows (here 0), and the target indices.
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }

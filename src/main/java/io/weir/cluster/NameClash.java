@@ -25,7 +25,7 @@ final class NameClash {
 
     private volatile Optional<PeerAddress> older = Optional.empty();
 
-    /** Whether this node must leave the cluster because an older node has the same name. True at most once. */
+    /** Whether this node must leave the cluster because an older node has its name. Returns true at most once. */
     synchronized boolean mustLeave(Identity self, Identity other) {
         Duration lead = other.age().minus(self.age());
         boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0

@@ -38,8 +38,8 @@ public final class Scheduler implements AutoCloseable {
     private final List<Job> jobs = new ArrayList<>();
 
     /**
-     * Runs a task now, then repeatedly with a pause of {@code delay}. It is never interrupted, because an interrupt
-     * would close the file channels that it uses.
+     * Runs a task now, then repeatedly with a pause of {@code delay}. {@link #close} does not interrupt the task,
+     * because an interrupt would close any file channel that the task is using.
      */
     public Scheduler every(String name, Duration delay, Runnable task) {
         return add(name, delay, RETRY_DELAY, task::run, false);

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Replaces flow replication when replication is disabled on this node. This class sends each peer a SILENCE frame,
- * which tells the peer to drop its replicas of this node's flows. Peers keep sending one frame per second. Each frame
- * is answered with SILENCE, in case the peer missed the first SILENCE or had declared this node dead.
+ * Stands in for flow replication when it is disabled on this node. Sends each peer a SILENCE frame, which makes the
+ * peer drop its replicas of this node's flows. The peer might miss that frame, or might have declared this node dead.
+ * So this class also answers every incoming frame with SILENCE. Each peer keeps sending one frame per second.
  */
 public final class DisabledReplication implements Replication {
 

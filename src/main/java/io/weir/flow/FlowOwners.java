@@ -28,13 +28,13 @@ record FlowOwners(
         return carried.contains(flow);
     }
 
-    /** Returns the newest kind of flow that a peer's version supports. Assumes that offline peers support all. */
+    /** Returns the newest {@link FlowKind} that a peer can store. A disconnected peer is assumed to store all. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Whether the peer's Weir version can store this flow, judged by the kind of flow that this node has. */
+    /** Whether the peer's Weir version can store this node's flow with the addresses and ports of {@code flow}. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }

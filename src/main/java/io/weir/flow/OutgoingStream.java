@@ -23,7 +23,7 @@ final class OutgoingStream {
     /** The limit for queued and unacknowledged bytes. It is enough for ten seconds at 10,000 events per second. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
-    /** Pause the flow table scan at this many unacknowledged frames, so that it does not delay live flow events. */
+    /** A flow table scan pauses while this many frames are unacknowledged, so that it does not delay flow events. */
     private static final int WINDOW = 4;
 
     static final long LINGER_NANOS = 2_000_000;
@@ -122,7 +122,7 @@ final class OutgoingStream {
         return own.hidden();
     }
 
-    /** Counts the flows that the peer lacks: those not yet acknowledged, and those its version does not support. */
+    /** Counts the flows that the peer may lack: the unacknowledged ones, and those that its version cannot store. */
     long unacknowledged() {
         return own.hidden() + (underway.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
     }
@@ -132,8 +132,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
         }
-        // The event may have waited while this process was busy or paused. The peer can correct only for the frame's
-        // own delay, so add the event's waiting time to the flow's age and idle time here.
+        // The event may have been queued while this process was busy or paused. Add that time to the flow's age and
+        // idle time here, because the peer corrects them only for the delay of the frame, not of the event.
         Duration waited = Duration.ofNanos(now - at);
         if (add(open, waited.toMillis() < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
             batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
@@ -154,8 +154,8 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // The peer adds the frame's delay, measured from its first flow, to the age of every flow in the frame. A flow
-        // that joined the frame much later would appear too old, so start a new frame for such a flow.
+        // The peer adds the same delay to the age of every flow in a frame: the time since the frame's first flow was
+        // added. A flow that is added much later would therefore appear too old, so it goes into a new frame.
         if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }

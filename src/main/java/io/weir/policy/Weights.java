@@ -158,9 +158,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}. In a small group with {@code whole} below 100, each
-     * weight is rounded separately, to keep equal weights equal. The sum may then differ. For example, scaling
-     * {@code [1 0 1]} to a sum of 3 gives {@code [2 0 2]}, not {@code [2 0 1]}.
+     * Scales the weights so that they add up to {@code whole}. If the group is small and {@code whole} is below 100,
+     * the sum is only approximate: each weight is then rounded separately, so that equal weights stay equal. For
+     * example, scaling {@code [1 0 1]} to a sum of 3 gives {@code [2 0 2]}, not {@code [2 0 1]}.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

@@ -109,7 +109,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Estimates a host name's heap use. A former address counts a quarter, as it has no health checks or metrics. */
+    /** Estimates a host name's heap use. Addresses no longer in use count 1/4, as they have no checks or metrics. */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
@@ -309,7 +309,7 @@ public final class NameWatch implements AutoCloseable {
         };
     }
 
-    /** Writes the cache file on a background thread. If that thread is already running, it writes the file again. */
+    /** Writes the cache file on a background thread. If a write is in progress, another write follows it. */
     private void save() {
         if (file.isEmpty()) {
             return;

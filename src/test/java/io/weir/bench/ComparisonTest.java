@@ -26,7 +26,7 @@ class ComparisonTest {
     }
 
     @Test
-    void a_measurement_that_only_one_git_revision_has_gets_no_ratio() throws IOException {
+    void a_measurement_gets_no_ratio_if_only_one_of_the_compared_git_revisions_has_it() throws IOException {
         assertThat(Comparison.lines(List.of(run("SYN", 90)), List.of(run("ACK", 100))))
                 .containsExactly("  not in every run    packets: SYN, weir (ns)");
     }

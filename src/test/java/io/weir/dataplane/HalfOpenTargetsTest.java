@@ -74,7 +74,7 @@ class HalfOpenTargetsTest {
     }
 
     @Test
-    void a_drain_does_not_wait_for_flows_created_by_stray_packets_in_direct_server_return() {
+    void a_drain_in_direct_server_return_does_not_wait_for_flows_that_stray_packets_created() {
         var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
         put(
                 halfOpen(40001, Protocol.TCP, FlowState.PICKED_UP, dsr),
@@ -89,7 +89,7 @@ class HalfOpenTargetsTest {
     }
 
     @Test
-    void a_drain_waits_at_most_30_seconds_for_a_flow_whose_proxy_protocol_header_is_unacknowledged() {
+    void a_drain_waits_at_most_30_seconds_for_a_target_to_acknowledge_a_proxy_protocol_header() {
         var header = new EarlierFlow.Translation(FlowAbi.MODE_PROXY_V2, FlowAbi.SOURCE_NONE, 0, 0, 0);
         put(
                 halfOpen(40001, Protocol.TCP, FlowState.SYN_RECEIVED, header),

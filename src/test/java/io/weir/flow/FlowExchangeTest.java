@@ -104,7 +104,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_digest_mismatch_resends_only_the_flows_in_the_hash_bucket_that_differs() {
+    void after_a_checksum_mismatch_only_the_flows_in_the_differing_hash_bucket_are_resent() {
         nodes.carry(one, 5_000);
         long before = nodes.status(one).peers().get(two.id).sentBytes();
 
@@ -183,7 +183,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_requests_flows_from_its_peer_again_after_a_kernel_error_kept_it_from_storing_them() {
+    void a_node_requests_a_peers_flows_again_if_storing_them_failed_with_a_kernel_error() {
         nodes.run(Duration.ofSeconds(1));
         two.tables.fails = true;
         one.open(1);
@@ -210,7 +210,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_stalled_peer_has_a_bounded_queue_and_gets_all_flows_when_it_resumes() {
+    void the_send_queue_for_a_stalled_peer_is_bounded_and_the_peer_gets_all_flows_when_it_resumes() {
         nodes.run(Duration.ofSeconds(1));
         nodes.room = 0;
         for (int i = 0; i < 120_000; i++) {

@@ -37,7 +37,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_stays_replicated_if_two_nodes_forward_it_and_one_disables_replication() {
+    void a_flow_that_two_nodes_forward_stays_replicated_if_one_node_disables_replication() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 100);
         for (int second = 0; second < 3; second++) {
@@ -95,7 +95,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_becomes_the_owner_of_a_flow_if_it_receives_all_of_the_flows_packets() {
+    void a_node_becomes_the_owner_of_a_flow_once_all_packets_of_that_flow_arrive_at_it() {
         SideBySide.Node three = nodes.add("lb-3");
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -128,7 +128,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_that_times_out_on_one_node_is_replicated_back_from_a_peer_that_still_forwards_it() {
+    void a_flow_that_times_out_on_one_node_is_replicated_to_it_if_a_peer_still_forwards_the_flow() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);
@@ -169,9 +169,10 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_surviving_node_eventually_takes_over_the_flows_of_a_dead_node_that_no_other_node_took() {
+    void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.carry(one, 100);
-        nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // lb-3 does not exist, so its half stays unclaimed
+        // Node two divides the dead node's flows with lb-3. But lb-3 does not exist, so half of them stay unclaimed.
+        nodes.kill(one, Set.of(two.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);
 

@@ -34,8 +34,8 @@ final class SideBySide {
     int room = 1_000;
 
     /**
-     * These nodes simulate an old version that cannot replicate SNI-routed flows. Editing the set affects only new
-     * links.
+     * These nodes simulate an old version that cannot replicate SNI-routed flows. A change to this set affects only the
+     * links between nodes that are created afterwards.
      */
     final Set<NodeId> earlier = new TreeSet<>();
 

@@ -55,7 +55,7 @@ class BgpTest {
 
     @Test
     @Order(1)
-    void full_NAT_connections_survive_standby_death_and_return_of_their_node_if_NAT_sources_are_routed()
+    void full_NAT_connections_survive_a_standby_and_a_node_failure_if_bgp_routes_the_NAT_addresses()
             throws Exception {
         RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
         pair = cluster;
@@ -174,7 +174,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void a_joining_node_gets_no_traffic_until_it_has_synchronized_the_connections_of_a_dead_peer() throws Exception {
+    void a_joining_node_gets_no_traffic_until_it_has_received_the_flows_of_a_dead_peer() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             drain(cluster, TWO);
@@ -261,7 +261,8 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // ofOne may also count health checks
+                    // Allow a margin, because ofOne (the servers' connections from node one) may include health checks.
+                    .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
                     outcome.survivors(), outcome.total(), ofOne);

@@ -87,7 +87,10 @@ abstract class CrossFamilyCases {
                 FullNatCases.API_AND_METRICS));
     }
 
-    /** Returns the configuration of proxies that use round robin over two servers, one of them at {@code nearPort}. */
+    /**
+     * Returns the configuration of round robin proxies with two targets: the server "far" on its usual port, and the
+     * server "near" on {@code nearPort}.
+     */
     private static String twoTargets(int port, int nearPort, String keys) {
         return Office.proxies(
                 Office.VIP,
@@ -122,14 +125,14 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void an_on_link_ipv4_target_sees_the_ipv4_vip_as_the_source_for_ipv4_and_ipv6_clients() throws IOException {
+    void an_ipv4_target_in_the_vips_subnet_sees_the_ipv4_vip_as_the_source_of_all_connections() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(seen(vip, TO_NEAR)).extracting(Seen::address).containsOnly(Office.VIP.v4());
         }
     }
 
     @Test
-    void a_listener_without_a_vip_translates_ipv6_clients_to_ipv4_only_with_the_cross_family_option()
+    void a_listener_without_a_vip_needs_the_cross_family_option_to_translate_ipv6_to_ipv4()
             throws IOException {
         assertThat(seen(Office.BALANCER.v6(), CROSSING))
                 .extracting(Seen::server)
@@ -316,7 +319,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void status_shows_a_traffic_share_of_100_percent_for_a_sole_target_that_serves_ipv4_and_ipv6() {
+    void status_shows_a_100_percent_share_if_one_target_serves_all_ipv4_and_ipv6_clients() {
         assertThat(office.weir.directly(PinnedNode::status).listeners())
                 .filteredOn(listener -> listener.address().endsWith(":" + TO_FAR))
                 .hasSize(4)

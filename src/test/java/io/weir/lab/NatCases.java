@@ -51,8 +51,8 @@ abstract class NatCases {
     private static final int BYTES = 16 << 20;
 
     /**
-     * The significance level of the statistical test of the weights. The test has four cases, so together they fail by
-     * chance less than once in a million runs.
+     * The significance level for each of the four cases that test the distribution by weight. The chance that any of
+     * them fails by bad luck is less than one in a million.
      */
     private static final double SIGNIFICANCE = 1e-6 / 4;
 
@@ -133,8 +133,8 @@ abstract class NatCases {
     }
 
     /**
-     * Creates a proxy with the weights 50, 30 and 20. Its targets use a port that no other test uses, so that its many
-     * flows cannot collide with those of other tests.
+     * Creates a proxy whose three targets have the weights 50, 30 and 20. The test opens many flows to these targets,
+     * so they get a port of their own, where those flows cannot collide with other tests' flows.
      */
     private static Proxy weighted(String name, String vip, Function<Integer, Endpoint> server) {
         Group group = Site.group(
@@ -152,7 +152,7 @@ abstract class NatCases {
         "2001:db8::1, 90, web2",
         Site.VIP_V6 + ", 90, web2"
     })
-    void an_interface_listener_accepts_every_address_that_no_vip_listener_matches(
+    void a_listener_without_a_vip_accepts_every_address_that_is_not_another_listeners_vip(
             String address, int port, String server) {
         assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), address, port)))
                 .containsExactly(Map.entry(server, 10));

@@ -81,8 +81,9 @@ final class Weir {
 
     /**
      * Waits until the data path has discarded its cached next hops, so that it uses the host's current MTUs and routes.
-     * The node discards the cache after every route change. Waiting for the caller's own change could hang, because the
-     * node may have handled it already. So this method adds and removes a dummy route, and waits for that change.
+     * The node discards the cache after every route change. It may already have done so for the caller's change, and
+     * then there would be nothing to wait for. So this method adds and removes a dummy route to trigger another
+     * discard.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");

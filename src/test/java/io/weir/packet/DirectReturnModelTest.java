@@ -55,7 +55,7 @@ class DirectReturnModelTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_outer_header_differs_between_flows_and_is_constant_within_a_flow(Family family) {
+    void the_outer_tunnel_header_differs_between_flows_and_is_constant_within_a_flow(Family family) {
         inHistory(
                 family,
                 history -> DirectWay.ALL.stream()

@@ -146,8 +146,8 @@ final class DirectReturnRows {
                         }),
                 row(way, "unverified connections get half of the table, and leave the rest to other modes", direct -> {
                             Story story = direct.story();
-                            // Simulate a flow table with room for four flows. Its high watermark would be 3/4 of that
-                            // capacity.
+                            // Simulate a flow table with room for four flows. Such a table counts as nearly full at
+                            // three flows (the high watermark).
                             story.node(setup -> setup.withHighWatermark(3));
                             direct.connects(CLIENT, TARGET);
                             direct.connects(OTHER_CLIENT, TARGET);

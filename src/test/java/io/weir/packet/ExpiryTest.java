@@ -93,7 +93,7 @@ class ExpiryTest extends SurroundedTest {
     }
 
     @Test
-    void in_direct_server_return_a_closed_flow_is_kept_so_that_a_late_packet_reaches_the_same_target() {
+    void direct_server_return_keeps_a_closed_flow_so_that_late_packets_reach_the_same_target() {
         run(Family.V4, story -> {
             story.forwardBy(Modes.of(Flag.DSR));
             Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
@@ -117,7 +117,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_packet_after_the_udp_idle_timeout_counts_as_a_new_flow_but_keeps_the_same_target(Family family) {
+    void a_udp_packet_after_the_idle_timeout_starts_a_new_flow_to_the_same_target(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.exchange();
@@ -139,7 +139,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_idle_timed_out_flow_is_removed_after_its_target_sends_an_rst(Family family) {
+    void a_flow_past_its_idle_timeout_is_removed_when_its_target_sends_an_rst(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -171,15 +171,15 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void idle_timed_out_flows_are_evicted_when_the_table_fills(Family family) {
+    void flows_past_their_idle_timeout_are_evicted_when_the_table_fills(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // ending(TARGET) is not caused by this SYN. It accounts for CLIENT's idle flow, which the expiry timer
-            // removed from the target's count of active flows since the previous packet.
+            // ending(TARGET) expects TARGET to have one active flow fewer than at the previous packet. The cause is not
+            // this SYN, but the expiry timer, which has meanwhile found CLIENT's flow to be idle.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -238,8 +238,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // Only an RST in a flow's first second counts as a target failure. This RST would be counted as one if the
-            // flow's age had wrapped around.
+            // A target's RST counts as a failure of that target only in the flow's first second. So this RST must not
+            // be counted. It would be counted if the flow's age had wrapped around.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }

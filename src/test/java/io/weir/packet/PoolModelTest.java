@@ -38,7 +38,7 @@ class PoolModelTest extends SurroundedTest {
     private static final int CLIENTS = 16;
 
     @Test
-    void each_connection_goes_to_a_target_that_a_reference_model_of_target_selection_allows() {
+    void each_connection_goes_to_one_of_the_targets_that_the_model_predicts() {
         withDataPath(Row.ROOMY, path -> {
             Seed.times(160, random -> new Run(path, random).play());
         });

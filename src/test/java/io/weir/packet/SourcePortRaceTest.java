@@ -35,7 +35,7 @@ class SourcePortRaceTest extends SurroundedTest {
     /** An input frame and the expected output frame. */
     private record Segment(Side side, byte[] frame, byte[] sent) {}
 
-    /** The frames of a connection that was given one particular NAT source port. They are cached by port, for reuse. */
+    /** The frames of a connection that has one particular NAT source port. The test caches an instance per port. */
     private record Connection(Translated translated, Segment synAck, Segment ack, Segment reply, Segment reset) {
 
         static Connection of(Translated ends) {

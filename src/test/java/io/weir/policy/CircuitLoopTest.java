@@ -104,8 +104,9 @@ class CircuitLoopTest {
                 loop.run(behavior, seconds);
                 assertThat(loop.circuit).as("%s", behavior).isNotInstanceOf(Closed.class);
 
-                // Wait 30 s for late errors, 30 s for the reset timeout, 21 s for the trial traffic to ramp up, and
-                // 31 s for the trial's results.
+                // Wait 30 s for pending handshakes to time out, and 30 s for the circuit breaker's reset timeout. Then
+                // wait 21 s for the half-open breaker's trial traffic to ramp up, and 31 s for the results of that
+                // traffic.
                 loop.run(Behavior.GOOD, 30 + 30 + 21 + 31);
 
                 assertThat(loop.circuit).as("%s", behavior).isInstanceOf(Closed.class);

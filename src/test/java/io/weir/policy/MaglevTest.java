@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MaglevTest {
 
     @Test
-    void the_table_does_not_depend_on_the_order_of_the_targets() {
+    void the_maglev_table_does_not_depend_on_the_order_of_the_targets() {
         List<Endpoint> targets = targets(20);
         List<Endpoint> shuffled = new ArrayList<>(targets);
         Collections.shuffle(shuffled, new Random(1));
@@ -31,7 +31,7 @@ class MaglevTest {
 
     /** Do not change the expected values, or nodes of different versions will send one flow to different targets. */
     @Test
-    void the_table_is_the_same_in_every_process_and_version() {
+    void the_maglev_table_is_the_same_in_every_process_and_version() {
         int[] slots = Maglev.slots(Maglev.names(targets(3)), new int[] {50, 30, 20}, 4099);
 
         assertThat(Maglev.hash("10.0.0.1:8080")).isEqualTo(-1819961071750569246L);
@@ -52,7 +52,7 @@ class MaglevTest {
     }
 
     @Test
-    void targets_on_the_same_host_get_distinct_hash_keys_numbered_in_port_order() {
+    void targets_on_the_same_host_get_distinct_hash_keys_by_being_numbered_in_port_order() {
         List<Endpoint> two =
                 List.of(Endpoint.of("10.0.0.1", 81), Endpoint.of("10.0.0.1", 80), Endpoint.of("fe80::1%a", 80));
         assertThat(Maglev.hosts(two)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");
@@ -75,7 +75,7 @@ class MaglevTest {
      */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5, 10, 20, 100, 1000})
-    void removing_a_target_moves_few_slots_of_the_others(int count) {
+    void removing_a_target_changes_few_maglev_slots_of_the_remaining_targets(int count) {
         List<Endpoint> targets = targets(count);
         int size = TableSize.choices(IntStream.generate(() -> 1).limit(count).toArray())
                 .getFirst();

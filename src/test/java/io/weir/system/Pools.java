@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Waits until the nodes report that a server is out of use or back in use. Failed connections are tolerated during the
- * wait, which has a deadline. After the wait, the test's connections must agree with the nodes' report.
+ * Waits until the nodes report that a server is out of use or back in use. The wait has a deadline, and connections may
+ * fail while it lasts. After the wait, the test expects new connections to avoid or reach the server as reported.
  */
 record Pools(Site site) {
 

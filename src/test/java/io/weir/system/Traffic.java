@@ -76,8 +76,8 @@ final class Traffic implements AutoCloseable {
     }
 
     /**
-     * Opens connections from the clients that are named in the access list files. The denied client tries on every
-     * call, so that the test notices if a node stops enforcing its access list even briefly.
+     * Opens connections from the clients that the access list files name. The client that is currently denied opens one
+     * on every call, so that the test notices even a brief lapse in the enforcement of the access list.
      */
     private synchronized void openListed(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {

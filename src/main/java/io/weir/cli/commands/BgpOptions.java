@@ -72,7 +72,7 @@ final class BgpOptions {
         return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
     }
 
-    /** Returns the --source-address values for a node that joins a cluster. {@code ofPeer} is the inviter's file. */
+    /** Returns a joining node's --source-address values. {@code ofPeer} is the inviting node's configuration. */
     static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
         Settings peer = ofPeer.contains(":source-networks")
                 ? ConfigFile.parse(ofPeer, "the inviting node's file").settings()

@@ -15,9 +15,9 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which targets this node checks, and which health reports of peers it trusts. A peer's "unhealthy" report is
- * trusted only while the peer is alive and still checks the target, because otherwise the peer could never withdraw it.
- * Any node that finds the target healthy may replace an untrusted report. An operator's reports are always trusted.
+ * Decides which targets this node checks, and which of its peers' health reports it trusts. A peer's "unhealthy" report
+ * is trusted only while the peer is alive and still checks the target. Otherwise the report would never be withdrawn. A
+ * node that finds the target healthy may replace an untrusted report. An operator's reports are always trusted.
  */
 final class HealthTrust {
 
@@ -137,7 +137,7 @@ final class HealthTrust {
                 .orElse(0L);
     }
 
-    /** Whether a health report is trusted. A node replaces a trusted report only if it sees the health change. */
+    /** Whether a health report is trusted. A trusted report is replaced only when a check sees the health change. */
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
         return fact.byHand()
                 || peers.isUp(fact.node())
@@ -147,7 +147,7 @@ final class HealthTrust {
 
     /**
      * Handles changed health reports. If a peer reports a target as failed, this node discards its own earlier
-     * "healthy" result, so that only a fresh check can overrule the peer. The engine requests that check.
+     * "healthy" result. The peer's report then stands until a new local check passes. The engine requests that check.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

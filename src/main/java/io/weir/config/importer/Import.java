@@ -19,7 +19,7 @@ public final class Import {
     public enum Effect {
         /** The imported load balancer answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
-        /** A backend on the balancer's host sees the client's address with Weir, where it used to see a local one. */
+        /** A backend on the balancer's own host used to see a local source address. With Weir, it sees the client's. */
         CLIENT_ADDRESS,
         /** The imported load balancer and Weir may accept, refuse or route IPv4 clients differently. */
         IPV4_CLIENTS,

@@ -39,8 +39,8 @@ final class KeepalivedMacros {
     }
 
     /**
-     * Whether a line ends in a backslash outside a comment. Comments are excluded because in Shift JIS and GBK text,
-     * the second byte of a character can equal a backslash.
+     * Whether a line ends in a backslash outside a comment. A comment may be in Shift JIS or GBK encoding, where a
+     * character's second byte can look like a backslash. Such a byte must not continue the line.
      */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")

@@ -115,7 +115,7 @@ public final class ListenKeys {
                 : one.or(() -> several);
     }
 
-    /** Reads {@code :port} or {@code :ports}. A listener is written with {@code :ports} only if it has several. */
+    /** Reads {@code :port} or {@code :ports}. A printed listener uses {@code :ports} only if it has several ports. */
     private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
         Optional<PortRange> one = keys.key("port", "TCP and UDP port, or a range: `\"10000-10100\"`")
                 .maybe(

@@ -74,7 +74,7 @@ public final class RouteMarks {
         }
     }
 
-    /** Finds a flow's copy in {@code table}. Compares the sequence offset too, to rule out a newer connection. */
+    /** Finds a flow's copy in {@code table}. A different TCP sequence offset indicates a newer flow, not the copy. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));

@@ -36,8 +36,8 @@ final class HandshakeCounters {
     }
 
     /**
-     * Adds the handshakes from the overflow map, which a proxy uses if all counter slots of its target are taken. Call
-     * {@link #addSlots} first, because the large overflow map is read only if that call found such a target.
+     * Adds the handshakes from the overflow map, which is used when a target has no free counter slot for a proxy. Call
+     * {@link #addSlots} first: the large map is read only if addSlots found a target with no free slot.
      */
     void addProxiesWithoutSlot(Function<String, BpfMap> maps) {
         if (!hasFullSlots) {

@@ -12,7 +12,7 @@ import java.util.Set;
 /** The map {@code retiring_links}: interfaces whose listeners were removed, but which still have connections. */
 record RetiringTable(BpfMap map) {
 
-    /** The proxy number of each interface's marker entry. The data path looks up only the marker entry. */
+    /** The proxy number in the one entry that marks an interface as retiring. No real proxy has this number. */
     private static final int NO_PROXY = 0;
 
     private record Key(int interfaceIndex, int proxy) {

@@ -200,7 +200,7 @@ final class Migration {
         batch.run();
     }
 
-    /** Returns a clock that counts jiffies. Copying the flows takes seconds, so one timestamp would not be enough. */
+    /** Returns a running clock in jiffies. One timestamp would go stale, because copying the flows takes seconds. */
     private LongSupplier clock() {
         long began = commands.now();
         long read = System.nanoTime();
@@ -209,9 +209,9 @@ final class Migration {
     }
 
     /**
-     * Closes each copied flow whose original has since expired in the old maps. First run {@link #complete} for all
-     * migrations. Does nothing if the new flow table was already in use before the copy, because its own flows have no
-     * originals and would be closed by mistake.
+     * Closes each copied flow whose original has since expired in the old maps. Call {@link #complete} on all
+     * migrations first. Does nothing if the new flow table was already in use before the copy: the flows that began in
+     * that table have no original, so they would look expired.
      *
      * @param earlier one migration per old set of maps; an interrupted upgrade leaves flows in several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies

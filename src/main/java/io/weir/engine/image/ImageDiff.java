@@ -38,7 +38,7 @@ public final class ImageDiff {
     private final Image image;
     private final List<Write> writes = new ArrayList<>();
 
-    /** Caches each key's text. Sorting ten thousand routes would otherwise rebuild it for every comparison. */
+    /** Caches each key's toString(). Otherwise, sorting 10,000 routes would rebuild the text in every comparison. */
     private final Map<Object, String> texts = new IdentityHashMap<>();
 
     private final Comparator<Object> byText = Comparator.comparing(key -> texts.computeIfAbsent(key, Object::toString));

@@ -26,7 +26,7 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    /** Starts collecting changes. {@link #send} compares the targets' state with the baseline {@code conditions}. */
+    /** Starts collecting changes. {@code conditions} is the targets' state now, which {@link #send} compares with. */
     void begin(Conditions conditions) {
         checked.clear();
         failedChecks.clear();

@@ -137,8 +137,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /**
-     * Whether a drained target keeps its UDP flows and persistence entries. The entries outlast the drain because of
-     * FTP: an open control connection can still start data connections, which must reach the same server.
+     * Whether a drained target keeps its UDP flows and session persistence entries. FTP needs the entries to survive a
+     * drain: an open control connection can still start data connections, which must reach the same server.
      */
     private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();

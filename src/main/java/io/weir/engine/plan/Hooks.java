@@ -71,9 +71,9 @@ public final class Hooks {
     }
 
     /**
-     * Returns the interfaces on which replies from targets arrive. Loopback is normally left out, because replies from
-     * local targets are translated as they leave the host. It is included if a local target may reply to a source NAT
-     * address: with IPv4/IPv6 translation, or when this node can take over source NAT flows from a peer.
+     * Returns the interfaces on which replies from targets arrive. The interface lo is needed only if a local target
+     * may reply to a source NAT address; other local replies are translated as they leave the host. A local target sees
+     * a source NAT address with IPv4/IPv6 translation, and in source NAT flows taken over from a peer.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -81,7 +81,7 @@ public final class Hooks {
         if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A loopback target gets no flows from peers, so it needs the interface lo only for IPv4/IPv6 translation.
+        // A target on a loopback address gets no flows from peers. So lo is needed only for IPv4/IPv6 translation.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
@@ -89,7 +89,7 @@ public final class Hooks {
         return names;
     }
 
-    /** Whether the only reason to attach to the interface is that, by the routing table, replies arrive on it. */
+    /** Whether Weir attaches to this interface only because the routing table shows that replies arrive on it. */
     public static boolean isOnlyFound(State state, ReplyPaths replies, String name) {
         return state.desired().orElseThrow().settings().replyInterfaces().isEmpty()
                 && Set.of(Purpose.REPLY).equals(purposes(state, replies).get(name));
@@ -99,7 +99,7 @@ public final class Hooks {
         purposes.computeIfAbsent(name, key -> EnumSet.noneOf(Purpose.class)).add(purpose);
     }
 
-    /** Finds the attachment of an interface renamed from {@code name}. It stays attached until reconfiguration. */
+    /** Finds the attachment of an interface whose name used to be {@code name}. Renaming does not detach Weir. */
     private static Optional<Hook> renamed(State state, Image installed, String name) {
         return Optional.ofNullable(installed.hooks().get(name))
                 .filter(hook -> state.links().stream()
@@ -112,7 +112,7 @@ public final class Hooks {
                 || state.desired().orElseThrow().settings().replyInterfaces().isPresent();
     }
 
-    /** Keeps the previous process's attachments. Used until the interfaces that receive replies are known. */
+    /** Keeps the previous process's attachments until it is known which interfaces receive replies. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {

@@ -81,7 +81,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         seen = next;
     }
 
-    /** Updates the checks and lookups. The snapshot is read under the lock, so an older one is never applied last. */
+    /** Updates the health checks and DNS lookups. Synchronized, so that an old snapshot cannot override a new one. */
     private synchronized void update() {
         CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
@@ -192,7 +192,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.results.subscribe(capacity);
     }
 
-    /** Runs a query. An empty result may mean that the target is new, so refreshes the targets and retries once. */
+    /** Runs a query about a target. If the result is empty, the target may be new, so calls update() and retries. */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {
             update();

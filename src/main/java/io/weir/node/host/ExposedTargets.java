@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Warns about targets that clients can reach directly, on any port, because Weir enables IP forwarding. A firewall may
- * block that traffic. If its effect is unknown, the warning gets a caveat or is omitted.
+ * Warns about targets that clients can reach directly, on any port, because Weir enables IP forwarding. If it is
+ * unknown whether a firewall blocks that traffic, the warning gets a caveat or is omitted.
  *
  * @param passes whether the firewall lets a packet through
  * @param caveat the text that precedes the warning if the firewall's effect is uncertain

@@ -51,8 +51,8 @@ public final class HostListeners {
     }
 
     /**
-     * Gives each single-VIP copy from {@link #resolved} all of its proxy's VIPs again, if the proxy translates between
-     * IPv4 and IPv6. The VIPs must be checked together, as one can be the NAT source address for another's clients.
+     * If a proxy translates between IPv4 and IPv6, restores all of its VIPs in each copy that {@link #resolved} made.
+     * The VIPs must be checked together, because one VIP can be the NAT source address for the clients of another VIP.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         return resolved

@@ -100,7 +100,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 : SyncResult.of(peers, service.membership().peers(), _ -> true);
     }
 
-    /** Reports which peers are in sync. The member list is read last, so that a peer that just died is left out. */
+    /** Reports which peers are in sync. Reads the member list last, to omit any peer that dies meanwhile. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> unsynchronized = service.facts().unsynchronizedPeers();
         ReplicationStatus flows = service.replication();

@@ -148,7 +148,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Reports this host's addresses to flow replication. If a VIP is new here, its idle flows are taken over. */
+    /** Reports this host's addresses to flow replication, which takes over the idle flows of any newly added VIP. */
     public synchronized void networkChanged() {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
                 .filter(address -> !address.isLinkLocal())
@@ -196,7 +196,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** Sets the test for whether this node is unable to take a VIP. Peers get the result. The test must not block. */
+    /** Sets a non-blocking supplier of whether this node is unable to take a VIP. Its result is sent to the peers. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -340,9 +340,9 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Gives each node its own range of source NAT ports, in node id order. Otherwise a node could, after a failover,
-     * pick a port that is still in use by an unreplicated connection of its dead peer. The ranges are not recomputed
-     * when a node leaves, because the targets still have connections from that node's ports.
+     * Gives each node its own share of the source NAT ports, in node id order. Otherwise, after a failover, a node
+     * could pick a port that an unreplicated connection of its dead peer still uses. The shares are not recomputed when
+     * a node leaves, because the targets still have connections from that node's ports.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

@@ -43,8 +43,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a reason if disabled IP forwarding breaks every proxy, which makes the node give up its VIPs. If some
-     * proxies still work, the node keeps its VIPs, because forwarding may be disabled on the peer too.
+     * Returns a message if disabled IP forwarding breaks every proxy. The node then gives up its VIPs. If some proxies
+     * still work, the node keeps its VIPs, because the peer may have forwarding disabled too and be no better.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

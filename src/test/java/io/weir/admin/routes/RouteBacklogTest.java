@@ -36,7 +36,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void a_backlog_over_its_size_limit_is_discarded_only_when_another_route_change_arrives() {
+    void an_oversized_backlog_of_route_changes_is_kept_until_the_next_change_arrives() {
         step(RouteBacklog.MAX_BEHIND + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLost()).isFalse();

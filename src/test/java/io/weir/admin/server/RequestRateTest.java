@@ -28,7 +28,7 @@ class RequestRateTest {
     }
 
     @Test
-    void a_request_rate_limit_accumulates_unused_capacity_only_up_to_the_burst_size() {
+    void the_request_rate_limiter_allows_only_one_burst_after_a_long_idle_time() {
         assertThat(allowed(Duration.ofDays(1), 9_000)).isEqualTo(5_000);
     }
 

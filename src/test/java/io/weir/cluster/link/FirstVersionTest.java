@@ -66,7 +66,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_identity_is_encoded_as_the_fields_of_protocol_version_1_plus_capability_bytes() throws IOException {
+    void the_identity_message_consists_of_the_version_1_fields_followed_by_capability_bytes() throws IOException {
         Identity first = identity("caller", 3);
         Identity present = new Identity(first.node(), first.boot(), first.address(), first.age());
 
@@ -110,7 +110,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_identity_with_the_newer_readiness_fields_is_compatible_with_protocol_version_1() throws IOException {
+    void an_identity_message_with_newer_fields_stays_compatible_with_protocol_version_1() throws IOException {
         Identity first = identity("n".repeat(64), 3);
         Identity.Standing standing = new Identity.Standing(
                 true,

@@ -70,7 +70,7 @@ class BackupsTest {
     }
 
     @Test
-    void without_failback_a_route_stays_on_its_backup_even_when_another_route_uses_the_recovered_primary() {
+    void without_failback_a_route_keeps_its_backup_although_another_route_uses_the_primary_again() {
         apply(
                 ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
         happen("-1");

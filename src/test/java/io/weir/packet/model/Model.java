@@ -232,8 +232,9 @@ final class Model {
     }
 
     /**
-     * Whether a SYN that matches an existing flow reuses that flow's target. If not, the caller chooses a new target,
-     * but an existing flow that is still open stays in the table until the new handshake completes.
+     * Whether a SYN that matches an existing flow reuses the target of that flow. If not, the caller chooses a new
+     * target. In that case, the existing flow stays in the table until the new handshake completes, provided that it is
+     * still open.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);
