@@ -191,7 +191,10 @@ __noinline bool explain_is_over(struct scratch *scratch)
 	return !is_open(flow, flow_word(flow)) || is_closed_unseen(flow, flow_word(flow));
 }
 
-/* Whether track_syn() would reuse the existing flow record in scratch->entry for the client's next connection. */
+/*
+ * Whether the client's next connection would reuse the existing flow record in scratch->entry. This predicts the
+ * decision of track_syn().
+ */
 __noinline bool explain_is_reused(struct scratch *scratch)
 {
 	struct service *service = scratch ? listener_find(&scratch->packet) : NULL;

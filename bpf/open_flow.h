@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() that open a half-open flow for the listener in scratch->service. The flow gets the target from
- * the Maglev table, or another target if the first one cannot serve this client address and port.
+ * The steps of the packet pipeline, balance(), that create a half-open flow for the listener in scratch->service. The
+ * Maglev table selects the flow's target. If the selected target cannot serve this client address and port, another
+ * target is chosen.
  */
 #ifndef WEIR_OPEN_FLOW_H
 #define WEIR_OPEN_FLOW_H
@@ -56,8 +57,8 @@ static __always_inline void note_repeated_syn(struct flow_entry *entry)
 }
 
 /*
- * Whether this packet is a retransmission, so that its flow already exists as a half-open flow. If so, that flow is
- * copied to scratch->entry. A half-open flow that is left over from an earlier connection is removed.
+ * Whether this packet is a retransmission that belongs to an existing half-open flow. If so, the flow is copied to
+ * scratch->entry. If the half-open flow turns out to be left over from an earlier connection, it is removed.
  */
 __noinline bool find_repeated_open(struct scratch *scratch)
 {
@@ -92,8 +93,9 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 }
 
 /*
- * Assigns scratch->entry to the target with this index. Returns true if the target is unusable for one of two reasons:
- * it cannot answer the client, or the client's address and port already have a flow to it through another VIP.
+ * Assigns the flow in scratch->entry to the target with this index. Returns true if there is a conflict:
+ * - The target cannot answer this client.
+ * - Or the client's address and port already have a flow to this target through another VIP.
  */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
@@ -111,7 +113,9 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 	return other && !(other->vip == entry->flow.vip && other->vip_port == entry->flow.vip_port);
 }
 
-/* Whether the flow can move to another target. That is possible for a SYN or a datagram, but not in mid-connection. */
+/*
+ * Whether the flow can be reassigned to another target. A SYN or a datagram allows that; a mid-stream packet does not.
+ */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
 	return !(packet->flags & PACKET_LATER_FRAGMENT) && !is_in(PICKED_UP, flow->state) &&
@@ -120,12 +124,14 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 
 /*
  * Handles a retransmitted SYN or a further datagram of a half-open flow. "chosen" is the target that a new flow would
- * get. The flow moves from its current target to another one in these cases:
+ * get. Weir looks for another target for the flow in these cases:
  * - The current target accepts no more connections.
  * - A retry is due, because the current target has refused the SYN or has not answered.
  * - The client already has a connection from the same port to the current target, through another VIP.
- * - The client had a direct connection from the same port to the current target, bypassing the VIP. The direct
- *   connection may have ended by now, so the flow keeps the current target if no other target is usable.
+ * - The client has used the same port to connect straight to the current target, bypassing the VIP.
+ *
+ * A connection that bypassed the VIP may have ended by now, so it is never a reason to refuse the packet. If no other
+ * target is usable, the flow keeps its current target.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -160,8 +166,8 @@ static __always_inline enum reason check_limits(struct flow_entry *entry, const 
 }
 
 /*
- * Refuses a packet that cannot open a new flow. If the packet is not a SYN and already has a half-open flow, it is
- * forwarded to that flow's target instead.
+ * Handles a packet for which no new flow can be opened. A non-SYN packet that belongs to an existing half-open flow is
+ * forwarded to that flow's target. Any other packet is refused.
  */
 static __always_inline enum step refuse_opening(struct scratch *scratch, enum reason reason)
 {
@@ -268,8 +274,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Disables further retries for a flow whose SYN was refused, because no other target is usable. If the current target
- * refuses the next SYN too, its RST is forwarded to the client.
+ * Called when no other target is usable. If the current target has refused the flow's SYN, disables further retries. If
+ * the target then refuses the next SYN too, its RST is forwarded to the client.
  */
 static __always_inline void end_retries(struct flow_entry *entry)
 {

@@ -31,9 +31,9 @@ enum flow_state {
 	/* A confirmed flow whose idle timeout has passed. Its record is kept only while the table has room. */
 	FLOW_SILENT = 11,
 	/*
-	 * The client has been validated (for example by a TCP handshake), but the table has no room for another
-	 * confirmed flow. The flow therefore stays half open. It can be evicted, but only after the ordinary half-open
-	 * flows.
+	 * The flow is ready to be confirmed (for example, its TCP handshake is complete), but the table has no room for
+	 * another confirmed flow. The flow therefore stays half open and can be evicted. Ordinary half-open flows are
+	 * evicted before flows in this state.
 	 */
 	FLOW_GUEST = 12,
 	FLOW_GUEST_CLOSING = 13, /* the flow was in FLOW_GUEST, and its target has sent a FIN */
@@ -52,14 +52,15 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	/*
-	 * This node has taken the flow over from a peer. The flag is reported in the flow's EVENT_OPENED event. If the
-	 * proxy resets idle connections (:on-idle :reset), the flag is also stored in the flow record. It then prevents
-	 * that reset until this node has seen a packet of the connection; see resets_when_idle() in flow/state.h.
+	 * This node has taken the flow over from a peer. Normally this flag appears only in the flow's EVENT_OPENED
+	 * event. If the proxy resets idle connections (:on-idle :reset), the flag is also stored in the flow record.
+	 * The stored flag exempts the flow from idle resets until this node has seen one of the flow's packets; see
+	 * resets_when_idle() in flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
-	 * The client is opening a new connection from the same port. The new connection has a separate, half-open
-	 * record.
+	 * The client has begun a new connection from this flow's port. The new connection is tracked in a separate,
+	 * half-open flow record.
 	 */
 	FLOW_REOPENING = 64,
 	FLOW_TIMED_OUT = 128, /* set with FLOW_DELETED if the connection was reset for being idle (:on-idle :reset) */
@@ -80,9 +81,8 @@ enum flow_mode {
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
 	/*
-	 * Full NAT has replaced the client's address with this host's own address. Unlike a VIP, a host's own address
-	 * does not move in a failover. A peer would therefore not receive the target's replies, and cannot take the
-	 * flow over.
+	 * Full NAT has replaced the client's address with this host's own address, which does not move to a peer in a
+	 * failover. The target's replies would never reach a peer, so no peer can take this flow over.
 	 */
 	MODE_HOST_SOURCE = 64,
 	/* SYN proxy: this host completed the client's handshake itself, and connected to a target afterwards. */
@@ -187,8 +187,8 @@ struct flow {
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
 	/*
-	 * Selects the address that replaces the client's address in full NAT. The value is SOURCE_VIP for the VIP, or
-	 * else an index in the map "sources". With MODE_DSR, the value is always SOURCE_VIP. In other modes, it is 0.
+	 * In full NAT, selects the address that replaces the client's address: either SOURCE_VIP (use the VIP) or an
+	 * index in the map "sources". With MODE_DSR, the value is always SOURCE_VIP. In other modes, it is 0.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
@@ -212,9 +212,9 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 
 /*
- * The target may have answered, but this host has no proof. The bit is set if a reply arrives on an interface that does
- * not lead to the target (a failed reverse path check). It is also set on every new MODE_DSR flow, whose replies bypass
- * this host.
+ * This host cannot verify whether the target has answered. The bit is set in two cases:
+ * - A reply arrived on an interface that does not lead to the target, so the reply may be forged.
+ * - The flow uses direct server return (MODE_DSR), so its replies bypass this host.
  */
 #define ANSWERED_UNPROVEN 1
 /*
@@ -239,8 +239,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
 	/*
-	 * Always 0. In struct flow, these bytes include the state. A lookup that reads this cache line as a flow record
-	 * therefore finds the state FLOW_NONE, and skips it.
+	 * Always 0. A lookup may mistake this cache line for a struct flow, whose "state" field lies in these eight
+	 * bytes. The lookup then reads the state FLOW_NONE (a free record), and skips the cache line.
 	 */
 	__u64 none;
 	__be32 client[4];
@@ -301,8 +301,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * Set only if the VIP is IPv4 and the target is IPv6, or vice versa. The health check's packets are then
-	 * converted to the VIP's address family, and get this address of the local host as their source.
+	 * An address of this host, set only if the VIP is IPv4 and the target is IPv6, or vice versa. The health
+	 * check's packets are then converted to the VIP's address family, and use this address as their source.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

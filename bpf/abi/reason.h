@@ -85,9 +85,9 @@
 	X(NO_TARGET, 26, DROPPED, BAD, "All weights of the group are zero, or the target was removed: see the reasons in the table of targets.") \
 	/* The group has targets, but none in the client's address family. */ \
 	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \
-	/* Each usable target has a flow from this client port via another VIP, so its replies would be ambiguous. */ \
+	/* This client port already uses every usable target via another VIP, so replies would match two flows. */ \
 	X(REPLY_TAKEN, 28, DROPPED, BAD, "A client uses one port for two listeners, and no other target is free. It is served once the first connection ends.") \
-	/* The target is link-local, and its interface is gone or the packet is too big or has IP options or QinQ. */ \
+	/* A link-local target's interface is gone. Or a packet for it is too big, or has IP options or QinQ. */ \
 	X(LINK_UNREACHABLE, 29, DROPPED, BAD, "A link-local target’s interface is gone, or does not accept these packets.") \
 	/* The kernel refused to modify the packet, so the packet may be only partly translated. */ \
 	X(REWRITE_FAILED, 30, DROPPED, BAD, "The kernel refused to modify a packet: report this as a bug.") \
@@ -99,9 +99,9 @@
 	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
 	/* An operator, :on-unhealthy or :on-idle has ended the packet's connection; both ends get an RST. */ \
 	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
-	/* A packet from the network has a loopback address, or has so many VLAN 0 tags that they could hide one. */ \
+	/* A packet from the network has a loopback address, or has too many VLAN 0 tags to be checked for one. */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
-	/* A client bypassed the VIP and addressed a protected target directly. */ \
+	/* A client bypassed the VIP and addressed a target directly, which Weir's firewall forbids. */ \
 	X(PROTECTED, 36, DROPPED, WARN, "Hosts tried to reach targets directly, bypassing the listeners.") \
 	/* No memory for a fragment or statistics entry. */ \
 	X(NO_MEMORY, 37, FORWARDED, WARN, "The kernel has no memory for fragments or statistics; connections continue without them.") \
@@ -113,11 +113,11 @@
 	X(PROMOTED, 40, FORWARDED, HARMLESS, "Connections taken over from a peer: normal after a failover.") \
 	/* The frame is for another host's MAC. */ \
 	X(OTHER_STATION, 41, PASSED, HARMLESS, "Frames for another host’s MAC address, seen through promiscuous mode or flooding. Passed on unchanged.") \
-	/* A reply needs the kernel's network stack. It is translated later, on the outgoing interface. */ \
+	/* The kernel must forward this reply. Weir translates it afterwards, at the TC egress hook. */ \
 	X(REPLY_BY_STACK, 42, PASSED, HARMLESS, "Replies with IP options, VLAN tags or no direct path. The kernel forwards them, which is slower.") \
 	/* XDP redirected the packet to a NIC that refused it, see weir_lost.bpf.c. */ \
 	X(REDIRECT_LOST, 43, DROPPED_ELSEWHERE, WARN, "A NIC did not accept frames: its queue is full, or it refuses them. Check its ring sizes.") \
-	/* The client got an RST or ICMP error because of NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT. */ \
+	/* The client was sent an RST or ICMP error. The cause was NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT. */ \
 	X(REJECTED, 44, DROPPED_ELSEWHERE, BAD, "No target is available, so the clients were refused: see the reasons in the table of targets.") \
 	/* A fragment overtook its datagram's first fragment, and was queued until the first fragment arrived. */ \
 	X(FRAGMENT_EARLY, 45, FORWARDED, HARMLESS, "Fragments that arrived before their first fragment and were held: the network reorders packets.") \
@@ -131,7 +131,7 @@
 	X(TARGET_SILENT, 49, DROPPED, BAD, "Hellos were read, but no target answered in time: see the health of the routes’ targets.") \
 	/* This host answered a SYN itself, because the listener has SNI routes. */ \
 	X(SYN_ANSWERED, 50, TAKEN, HARMLESS, "New connections to a proxy with SNI routes. Far more of these than hellos indicate a SYN flood.") \
-	/* SNI routing handled this packet itself, because the connection has no target yet. SYNs are not counted. */ \
+	/* SNI routing consumed this packet, as the connection has no target yet. SYNs count as SYN_ANSWERED. */ \
 	X(HELLO_TAKEN, 51, TAKEN, HARMLESS, "Packets of connections that are waiting for their target. A few per connection are normal.") \
 	/* The ClientHello could not be read, and the listener has :when-no-name :reject; the client gets an RST. */ \
 	X(HELLO_REJECTED, 52, DROPPED_ELSEWHERE, HARMLESS, "Clients sent no readable hello in time, and were reset because of :when-no-name :reject.") \
@@ -139,17 +139,17 @@
 	X(NO_SOURCE_PORT, 53, DROPPED, BAD, "All source ports to a target are in use: add an address to :source-addresses.") \
 	/* A full NAT or DSR packet has no route, or has a route that only the kernel's stack can use. */ \
 	X(UNROUTABLE, 54, DROPPED, BAD, "In full NAT or direct server return, the data path has no usable route to the target or client.") \
-	/* A full NAT or DSR packet exceeds the path MTU, or an ICMP error for a full NAT target has an MTU < 1280. */ \
+	/* A full NAT or DSR packet exceeds the path MTU. Or an ICMP error gives a full NAT target an MTU < 1280. */ \
 	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT or direct server return that exceed the path MTU. The senders got an ICMP error.") \
 	/* The TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error. */ \
 	X(TTL_EXPIRED, 56, DROPPED, HARMLESS, "Packets in full NAT or direct server return whose TTL expired here. The senders got an ICMP error.") \
 	/* The target must get the PROXY header first, but this packet could arrive before or without that header. */ \
 	X(HEADER_PENDING, 57, DROPPED, HARMLESS, "Packets that would have reached the target before the PROXY header, or opened a connection without it. They are retransmitted.") \
-	/* The packet's flow may appear shortly, because another CPU is inserting it or an upgrade is copying it. */ \
+	/* The packet's flow is not in the table yet: another CPU is inserting it, or an upgrade is copying it. */ \
 	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored or moved. They are retransmitted.") \
-	/* In a SYN flood, Weir verifies a client by sending an ACK. Counts the client's SYN and its answering RST. */ \
+	/* Counts a SYN that Weir challenged with an ACK during a SYN flood, and the RST that the client returns. */ \
 	X(SYN_CHALLENGED, 59, DROPPED, WARN, "During a SYN flood, clients must prove their address before they get a source port. Real clients do so at once.") \
-	/* The client sent this before the SYN-ACK. It could reach an older connection on the same NAT source port. */ \
+	/* A client's packet came before the SYN-ACK, and could disturb an older connection on the same NAT port. */ \
 	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
 	/* An :allow or :deny list refuses the client. */ \
 	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Tracks direct connections. These bypass the VIP: they go through this host to a target's own address. They are
- * unrelated to direct server return. A client may use the same source port for a direct connection and for a connection
- * to a VIP. The target's packets then have the same addresses and ports in both connections. To tell them apart, the TC
- * program records each direct connection when it sees a packet from the client.
+ * Tracks direct connections. A direct connection bypasses the VIP: it is routed through this host to a target's own
+ * address. (This is unrelated to direct server return.) A client may use the same source port for a direct connection
+ * and for a connection to a VIP. The target's replies then have the same addresses and ports in both connections. To
+ * tell the replies apart, the TC program records each direct connection when it sees a packet from the client.
  *
  * The records are needed in two cases.
  *
- * First, a target may answer a SYN with a bare ACK. That means that the target still has an old connection from the
- * client's port, usually in TIME-WAIT. Normally the client must receive the ACK, so that it resets the old connection
- * (RFC 9293 section 3.5.1). But if the old connection is a direct one, it must not be reset.
+ * First, a target may answer a SYN with a bare ACK, because it still has an old connection from the client's port,
+ * usually in TIME-WAIT. Normally Weir forwards this ACK, and the client responds with an RST that removes the old
+ * connection (RFC 9293 section 3.5.1). If the records show that the old connection is a direct one, Weir must not cause
+ * this reset.
  *
- * Second, the SYN-ACK of a new direct connection may match a flow that is left over from a connection to the VIP. That
- * SYN-ACK must not be translated.
+ * Second, the SYN-ACK of a new direct connection may match a flow that is left over from a connection to the VIP. Weir
+ * must then forward the SYN-ACK without translating it.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H
@@ -34,8 +35,9 @@ static __always_inline bool is_to_target(const struct packet *packet)
 }
 
 /*
- * Handles a SYN that is addressed straight to a target, bypassing the VIP. An earlier connection through the VIP may
- * have left a flow with the same client port and target. This function ends that flow if the target has closed it.
+ * Handles a SYN that is addressed straight to a target, bypassing the VIP. The flow table may still have an old flow
+ * from the same client port to the same target, made through the VIP. If the target has already closed the old
+ * connection, this function ends the old flow.
  */
 static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
 					    const struct settings *settings)
@@ -86,8 +88,8 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Whether a target's packet is addressed to a socket on this host. This needs a socket lookup. The map
- * "direct_connections" is filled at ingress, so it lacks the connections that this host opens itself.
+ * Whether a target's packet is addressed to a socket on this host. The map "direct_connections" cannot answer this: it
+ * is filled at ingress, so it lacks the connections that this host opens itself. A socket lookup is used instead.
  */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
 {
@@ -128,7 +130,10 @@ static __always_inline bool matches_direct_connection(hook_context *context, str
 	return !(packet->tcp_flags & TCP_SYN) || bpf_ntohl(tcp->ack_seq) == known->syn_acknowledgment;
 }
 
-/* Whether a target's TCP packet that matches a flow really belongs to a connection that bypasses the VIP. */
+/*
+ * Whether a target's TCP packet belongs to a connection that bypasses the VIP, even though its addresses and ports
+ * match a load-balanced flow.
+ */
 __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 {
 	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
@@ -145,9 +150,9 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Like is_direct_reply(), but for a packet that matches a flow that an operator has deleted. is_direct_reply() assumes
- * that a packet with data bypasses the VIP. That is wrong here, because the target may still be sending data on the
- * deleted flow.
+ * Like is_direct_reply(), but used when an operator has deleted the matching flow. The target may still be sending data
+ * on the deleted flow. So, unlike is_direct_reply(), this function does not take data as a sign that the packet
+ * bypasses the VIP.
  */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {

@@ -110,8 +110,8 @@ static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, 
 }
 
 /*
- * Copies the flow record at index "way" of a bucket into "entry". An IPv4 copy leaves the client's address in
- * entry->addresses unchanged, so the caller must already have set that address.
+ * Copies the flow record at index "way" of a bucket into "entry". For an IPv4 flow, the client's address in
+ * entry->addresses is not written, so the caller must already have set it.
  */
 static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
 {

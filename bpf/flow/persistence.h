@@ -15,9 +15,9 @@
 
 #define LEASE_SECONDS 6 /* added to an entry's timeout, so that it lasts until the next flow scan renews it */
 /*
- * Session persistence entries are renewed by the periodic scan of the flow table, which takes longer for a larger
- * table. To allow for that, an entry's timeout is extended by one second for every LEASE_BUCKETS buckets of the table.
- * Scanning LEASE_BUCKETS buckets takes less than a second.
+ * The periodic scan of the flow table renews the session persistence entries. An entry must not expire between two
+ * scans, and a larger table takes longer to scan. So an entry's timeout is extended by one second for every
+ * LEASE_BUCKETS buckets of the table. Scanning that many buckets takes less than a second.
  */
 #define LEASE_BUCKETS 50000
 
@@ -70,8 +70,9 @@ __noinline int persistence_note(__u32 id)
 		/*
 		 * Extend the lifetime of the persistence entry if it already points to this flow's server.
 		 *
-		 * Also extend an entry that the operator cleared (family 0) after this flow began. If the cleared entry
-		 * expired, this old flow would create a new one, and so bind the client to its old server again.
+		 * An entry that the operator has cleared stays in the table as a tombstone (family 0). Extend the
+		 * tombstone too if this flow began before the entry was cleared. If the tombstone expired, this flow
+		 * would create a new entry, which would bind the client to its old server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

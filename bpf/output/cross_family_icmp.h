@@ -20,10 +20,16 @@
 #define ICMPV6_PARAMETER_PROBLEM 4
 #define ICMPV6_UNKNOWN_NEXT_HEADER 1
 #define NO_FIELD -1
-/* The maximum number of bytes to keep after the quoted IP header. This many fit in an ICMP error for IPv4. */
+/*
+ * The maximum number of payload bytes to keep from the packet that an ICMP error quotes. The limit keeps an IPv4 ICMP
+ * error within its maximum size.
+ */
 #define QUOTED_MAX_BYTES (ICMP_ERROR_MAX_BYTES - 2 * sizeof(struct iphdr) - sizeof(struct icmp_header))
 
-/* Maps the pointer of a "parameter problem" from an IPv4 header field to its IPv6 counterpart (RFC 7915 figure 3). */
+/*
+ * An ICMP "parameter problem" error holds the offset of the faulty header field. Converts that offset from the IPv4
+ * header to the IPv6 header (RFC 7915 figure 3).
+ */
 static __always_inline int pointer_to_ipv6(__u32 pointer)
 {
 	if (pointer >= offsetof(struct iphdr, saddr) && pointer < sizeof(struct iphdr))

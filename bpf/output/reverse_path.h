@@ -2,17 +2,17 @@
 /*
  * A reverse path check for packets that have a target's address as their source.
  *
- * Anyone can forge an address. A flood of forged SYNs, each followed by a forged SYN-ACK and ACK, would fill the
- * flow table, and a forged FIN or RST would end flows. So a target's packet changes its flow only if it arrives on the
- * interface of the route to the target. Otherwise it is only translated and forwarded. This is checked for handshakes,
- * FIN and RST, but not for data.
+ * An attacker can forge a target's address. By forging whole handshakes (SYN, SYN-ACK and ACK), the attacker could fill
+ * the flow table. By forging a FIN or RST, the attacker could end flows. So a target's packet updates its flow's state
+ * only if it arrives on the interface of the route to the target. A packet that fails the check is still translated and
+ * forwarded. Handshake packets, FINs and RSTs are checked; data packets are not.
  *
- * A packet with a VLAN tag arrives on a physical port, but belongs to a VLAN device or a bridge on top of that port.
- * So a tagged packet passes the check if the route to the target uses any VLAN device, bridge or bond. If the route
- * uses a physical port, the packet must arrive on that port, with or without a tag.
+ * A packet with a VLAN tag arrives on a physical port, but belongs to a VLAN device or a bridge on top of that port. So
+ * a tagged packet passes the check if the route to the target uses any VLAN device, bridge or bond. If the route uses a
+ * physical port, the packet must arrive on that port, with or without a tag.
  *
- * If targets and clients share an interface, this check cannot distinguish them. Then the network's edge must drop
- * packets from outside with a target's address.
+ * If targets and clients share an interface, this check cannot distinguish them. In that case, the network's edge
+ * router must drop incoming packets that have a target's address as their source.
  */
 #ifndef WEIR_OUTPUT_REVERSE_PATH_H
 #define WEIR_OUTPUT_REVERSE_PATH_H

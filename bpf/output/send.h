@@ -114,9 +114,9 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 }
 
 /*
- * Whether other fragments of this datagram may be too large for the next hop. If so, all fragments must go through the
- * kernel's stack, even the small ones. The reason is that conntrack reassembles a datagram before it is fragmented
- * again, and reassembly cannot finish if one fragment has bypassed the stack.
+ * Whether other fragments of this datagram may be too large for the next hop. If so, even a small fragment must be
+ * passed to the kernel's stack. The kernel (conntrack) reassembles the datagram before splitting it into smaller
+ * fragments, so it needs every fragment.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {

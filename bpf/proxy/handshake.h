@@ -43,8 +43,9 @@ static __always_inline enum step pass_shifted(struct scratch *scratch)
 }
 
 /*
- * Whether a client's packet acknowledges the target's SYN-ACK. The acknowledgment number must match exactly, except for
- * a spliced flow. There, the SYN proxy for SNI routing has already completed a handshake with the client.
+ * Whether a client's packet acknowledges the target's SYN-ACK. Normally the acknowledgment number must match exactly.
+ * For an SNI-routed ("spliced") flow the number is not checked, because the client has already completed its handshake
+ * with Weir's SYN proxy.
  */
 static __always_inline bool completes_handshake(const struct tcphdr *tcp, const struct flow *flow)
 {
@@ -90,16 +91,16 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		if (reason)
 			return refuse(scratch, reason);
 		/*
-		 * record_write() fails if another CPU has just seen the target acknowledge the header. The header then
-		 * need not be sent again.
+		 * Send the PROXY header only if the flow record can be updated. The update fails if another CPU has
+		 * just processed the target's ACK for the header, in which case resending is unnecessary.
 		 */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * If the data does not fit into one packet with the header, clone the packet to ingress. The clone passes
-	 * through this function again and is queued.
+	 * This packet is about to be replaced with the PROXY header. If its data does not fit behind the header, save
+	 * the data by cloning the packet to TC ingress. The clone passes through this function again, and is queued.
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
@@ -167,8 +168,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * A spliced flow (one that SNI routing has proxied) is not established yet. The SYN proxy marks it as
-		 * established once the target has also acknowledged the buffered ClientHello.
+		 * An SNI-routed ("spliced") flow is not established yet at this point. The target must also acknowledge
+		 * the ClientHello that Weir has buffered. The SYN proxy then marks the flow as established.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -180,8 +181,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * A SYN-ACK shows that the target no longer has an earlier connection with these addresses and ports.
-		 * That is true even if it answers an older SYN than this flow's, so always end the earlier flows.
+		 * Any SYN-ACK proves that the target has no earlier connection left with these addresses and ports. So
+		 * end the earlier flows without checking whether this SYN-ACK answers the current flow's SYN.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
@@ -193,8 +194,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 /*
  * Handles a packet while the target has not yet acknowledged the flow's PROXY header.
  *
- * A client's non-initial IP fragments are dropped. An earlier flow may already have forwarded the first fragment, so
- * forwarding the rest would let the target reassemble the packet and receive data before the header.
+ * The client's non-initial IP fragments are dropped. The datagram's first fragment may already have reached the target,
+ * through an earlier flow. If the other fragments followed, the target would reassemble the datagram and receive data
+ * before the PROXY header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

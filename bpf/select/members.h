@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Checks whether the target of an existing flow may still serve its client. A target takes new connections if it has a
- * slot in the Maglev table of the client's group. Searching that table would be slow, so user space also writes a list
- * of each table's targets ("members") to the map "members". A list starts at its table's offset divided by 16, rounded
- * up.
+ * Checks whether the target of an existing flow may still serve its client. A target is active (takes new connections)
+ * if it has a slot in the Maglev table of the client's target group. Searching the table would be slow, so user space
+ * also writes a list of each table's targets to the map "members". To find a table's list in that map, divide the
+ * table's offset by 16 and round up.
  *
- * A list begins with the numbers of active and draining targets. The active targets follow, and then the draining
- * targets, both sorted by index. If there is space, the list ends with the active targets' weights. A draining target
- * keeps its persistent clients, and keeps its UDP flows until the drain ends.
+ * A list begins with the number of active targets and the number of draining targets. The active targets follow, and
+ * then the draining targets, both sorted by index. If there is space, the list ends with the active targets' weights.
+ *
+ * Draining targets are listed because they still serve some clients. They keep the clients that session persistence has
+ * bound to them, and they keep their UDP flows until the drain ends.
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H
@@ -23,8 +25,8 @@
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * A linear search through a group's targets stops after this many. A configuration cannot list more targets in one
- * group, but DNS names can resolve to more.
+ * The maximum number of targets that a linear search of a group examines. A configuration cannot list more targets than
+ * this in one group. Only a group with DNS names can be larger, if the names resolve to many addresses.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -139,8 +141,8 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 }
 
 /*
- * Returns the nth target of a Maglev table, counting active and draining targets. Returns -1 if n is past the end. Some
- * tables have no member list, such as the table of a single target. For those, returns the target in slot n.
+ * Returns the nth entry in the list of a Maglev table's active and draining targets, or -1 if n is past the end. If the
+ * table has no such list (for example, a table with a single target), returns the target in the table's slot n.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -159,13 +161,12 @@ enum serving {
 
 /*
  * Whether the target of an existing flow may still serve this packet. "how" selects the condition that the target must
- * meet. There are two special cases.
+ * meet. Two special cases override that condition:
  *
- * If the listener was removed or has no targets, the result is true only for SERVES_DATAGRAMS. This lets UDP flows keep
- * their target.
- *
- * If the listener now balances each datagram separately (:per-datagram), the result is false. Otherwise a client that
- * never pauses would keep its old target forever.
+ * - The listener was removed or has no targets. A UDP flow (SERVES_DATAGRAMS) then keeps its target, so the result is
+ *   true. For other values of "how", the result is false.
+ * - The listener was changed to balance each datagram separately (:per-datagram). The result is then false. Without
+ *   this rule, a client that never pauses would keep its old target forever.
  */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {

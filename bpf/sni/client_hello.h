@@ -58,9 +58,10 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes. If the ClientHello ends before the
- * field, it is malformed, with two exceptions: it may end just before the list of extensions, or just after an
- * extension. In those two cases it is valid, but has no server name.
+ * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes.
+ *
+ * Returns HELLO_NO_NAME if the ClientHello ends at a valid point instead: just before the list of extensions, or just
+ * after an extension. Returns HELLO_UNREADABLE if the ClientHello ends anywhere else before the end of the field.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
@@ -237,7 +238,10 @@ static __always_inline void name_copy(struct sni_key *key, const struct hello *h
  */
 __noinline bool sni_route_find(struct hello *hello)
 {
-	/* The key is built in scratch memory, because before Linux 6.2 a function's argument cannot be a map key. */
+	/*
+	 * Build the map key in scratch memory: before Linux 6.2, the verifier refuses a key that a function argument
+	 * points to.
+	 */
 	struct hello_scratch *binding = hello_scratch_find();
 	const struct route *route;
 

@@ -3,9 +3,11 @@
  * Records each flow's SNI route, so that the route can be shown when connections are listed. The flow record has no
  * space left, so the route is kept in an array indexed by flow ID.
  *
- * The stored value (a "mark") is hash(route name) XOR the flow's TCP sequence offset. A mark need not be cleared when
- * its flow ends. The next flow with that ID has a different offset, so it decodes the old mark to a hash that matches
- * no route. The marks survive an upgrade, so the formula must not change.
+ * The stored value (a "mark") is hash(route name) XOR the flow's TCP sequence offset. A reader recovers the hash by
+ * XORing the mark with the offset again. A mark need not be cleared when its flow ends: the next flow with the same ID
+ * has a different offset, so the old mark yields a hash that matches no route.
+ *
+ * The marks survive an upgrade, so the formula must not change.
  */
 #ifndef WEIR_SNI_ROUTE_MARK_H
 #define WEIR_SNI_ROUTE_MARK_H

@@ -13,9 +13,9 @@ import java.util.Map;
  * The operations of a running load balancer. Each change blocks until the data path has applied it. No change disturbs
  * established connections.
  *
- * <p>Changes throw {@link io.weir.engine.RefusedException} if they conflict with the current state (nothing has
- * changed; the exception has the reason), {@link io.weir.engine.DataplaneException} if the kernel refused (Weir keeps
- * trying), and {@link InterruptedWaitException} if the calling thread was interrupted (the change continues).
+ * <p>A change that conflicts with the current state throws {@link io.weir.engine.RefusedException} with the reason, and
+ * has no effect. If the kernel refuses a change, the call throws {@link io.weir.engine.DataplaneException}, and Weir
+ * keeps retrying. An interrupted call throws {@link InterruptedWaitException}, but the change is still applied.
  */
 public interface Operations extends AutoCloseable {
 
@@ -30,7 +30,7 @@ public interface Operations extends AutoCloseable {
 
     Proxies proxies();
 
-    /** Returns a proxy's source routes. If the proxy does not exist, this call succeeds but later operations fail. */
+    /** Returns a proxy's source routes. If the proxy does not exist, only the methods of the result fail. */
     Routes routes(String proxy);
 
     /**

@@ -113,7 +113,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Returns ", HOSTNAME," for an error message, or "" if unknown. UnknownHostException does not provide the name. */
+    /** Returns ", HOSTNAME," or "" for an error message. UnknownHostException does not provide the host's name. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }

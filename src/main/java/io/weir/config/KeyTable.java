@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Generates the manual's tables of configuration keys, which give the meaning, default and range of each key. */
 public final class KeyTable {
 
-    /** The configuration sections that get their own table in the manual, by heading. Others join their parent's. */
+    /** The sections with their own table in the manual, by heading. Other sections appear in their parent's table. */
     private static final Map<String, Structure<?>> TABLES = tables();
 
     private KeyTable() {}

@@ -72,10 +72,7 @@ public record Snapshot(
                 .findFirst();
     }
 
-    /**
-     * @param number the proxy's number in the data path
-     * @param targets the targets of the default group
-     */
+    /** A proxy's status: its number in the data path, the targets of its default group, and its routes. */
     public record ProxyStatus(
             Proxy proxy,
             int number,
@@ -155,7 +152,7 @@ public record Snapshot(
         OPERATOR
     }
 
-    /** Whether {@code others} has the same ProxyStatus instances. Snapshots share them if only counters changed. */
+    /** Whether {@code others} has the same ProxyStatus objects, as it does if only counters changed since then. */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;
@@ -168,7 +165,7 @@ public record Snapshot(
         return true;
     }
 
-    /** Returns the targets that have the same index in both snapshots. Other indices may have been reused meanwhile. */
+    /** Returns the targets whose index is unchanged in the later snapshot. Other indices may have been reused. */
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);

@@ -21,13 +21,13 @@ import java.util.BitSet;
  */
 final class FlowFrameWriter {
 
-    /** The version of frames that need no newer feature. Version 1 hashed flows differently, and is not supported. */
+    /** The lowest supported frame version, used where possible. Version 1 hashed flows differently. */
     static final byte VERSION = 2;
 
-    /** The version that a frame of flow changes needs if one of its flows has FIN or RST flags. */
+    /** The frame version required to send a flow that has FIN or RST flags. */
     private static final int CLOSE_FLAGS_VERSION = 6;
 
-    /** The version that a frame of flow changes needs if one of its flows is translated between IPv4 and IPv6. */
+    /** The newest frame version. It is required to send a flow that is translated between IPv4 and IPv6. */
     static final int NEWEST_VERSION = 7;
 
     static final int HEAD = 14;
@@ -36,10 +36,7 @@ final class FlowFrameWriter {
 
     private FlowFrameWriter() {}
 
-    /**
-     * Returns the lowest frame version that can encode this flow. Each {@link FlowKind} has its own version (2 to 5).
-     * FIN or RST flags need version 6, and translation between IPv4 and IPv6 needs version 7.
-     */
+    /** Returns the lowest frame version that can encode this flow. Each {@link FlowKind} has its own (2 to 5). */
     static int versionFor(FlowRecord flow) {
         if (flow.crossesFamilies()) {
             return NEWEST_VERSION;

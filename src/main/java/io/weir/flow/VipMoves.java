@@ -37,7 +37,7 @@ final class VipMoves {
         this.shadows = shadows;
     }
 
-    /** Records the host's current candidate VIPs. An address that appeared or disappeared counts as a VIP move. */
+    /** Records this host's addresses that may be VIPs. An address that appeared or disappeared counts as a move. */
     void update(Set<IpAddress> current, long now) {
         Set<IpAddress> before = addresses.orElse(current);
         addresses = Optional.of(current);
@@ -65,7 +65,7 @@ final class VipMoves {
         }
     }
 
-    /** Whether an open TCP flow's VIP has moved here. Taking over a closed flow would make two nodes log it. */
+    /** Whether this is an open TCP flow whose VIP has moved here. A closed flow would get logged on both nodes. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

@@ -21,8 +21,9 @@ public final class BoundTargets {
     }
 
     /**
-     * Reports two errors of link-local targets. First, {@code :reply-interfaces} is set, but neither it nor a listener
-     * names the target's interface. Second, two targets have the same address and port on different interfaces.
+     * Reports two errors of link-local targets. The first is an interface on which Weir would miss the replies: {@code
+     * :reply-interfaces} is set without the target's interface, and no listener uses that interface. The second is a
+     * pair of targets with the same address and port on different interfaces.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

@@ -11,7 +11,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** In groups up to this size, users may have written the weights as percentages, although weights are relative. */
+    /** The largest group whose weights are assumed to be meant as percentages. Weir treats all weights as relative. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -48,7 +48,7 @@ public record Group(List<Target> targets) {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /** Returns a copy in which these targets are {@link #optional}. Only members with a host name are marked. */
+    /** Returns a copy in which these targets are {@link #optional}. Targets without a host name are not marked. */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)

@@ -109,7 +109,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether this drain began because the target failed with {@code :failback false}. It never times out. */
+    /** Whether Weir began this drain itself, when a target failed under {@code :failback false}. It has no timeout. */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }
@@ -144,7 +144,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Adds a peer's connections to the drain's initial count. Used when the peer's first report arrives late. */
+    /** Adds a peer's connections to the drain's initial count, if the peer first reports after the drain has begun. */
     default Drain joined(long connections) {
         Course more = course().joined(connections);
         return switch (this) {

@@ -5,15 +5,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Adjusts the shares of a group's targets so that those with fewer connections per weight get more new ones. This class
- * remains only for API compatibility. A node now does least-connections balancing in the data path.
+ * Least-connections balancing by feedback: the lower a target's load, the larger its share of new connections. This
+ * class remains only for API compatibility. A node now does least-connections balancing in the data path.
  *
- * <p>A target's load is its connections divided by its weight, or just its connections if weights are ignored. Its
- * share is multiplied by a factor, its level. Each update moves the level, on a log scale, a quarter of the way towards
- * (mean load / load)². This feedback loop is damped for any connection lifetime. If connections are much shorter than
- * the update interval, a quarter of the error remains after each update. If they last about four intervals, the damping
- * ratio has its minimum of 1/√3. If a target's connections last k times as long as the others', it ends up with ∛k
- * times as many. A higher exponent than 2 would balance better, but oscillate.
+ * <p>A target's load is its connections divided by its weight, or just its connections if weights are ignored. Each
+ * target's share is multiplied by a factor, called its level. Each update moves the level a quarter of the way (on a
+ * log scale) towards (mean load / load)². An exponent above 2 would balance better, but oscillate.
+ *
+ * <p>The feedback loop is damped for any connection lifetime. If connections are much shorter than the update interval,
+ * each update removes three quarters of the imbalance. Damping is weakest (ratio 1/√3) if connections last about four
+ * intervals. A target whose connections last k times as long as others ends up with ∛k times as many connections.
  *
  * @param levels the targets' levels at the last update
  */

@@ -50,11 +50,7 @@ public interface NameResolver {
         }
     }
 
-    /**
-     * Splits the addresses of a name into usable and refused ones.
-     *
-     * @param none the reason to report if no address is usable
-     */
+    /** Splits addresses into usable and refused ones. {@code none} is the error text if none is usable. */
     static Result of(List<IpAddress> addresses, String none) {
         List<IpAddress> good = addresses.stream()
                 .filter(address -> refusal(address).isEmpty())
@@ -81,10 +77,7 @@ public interface NameResolver {
 
     sealed interface Result {
 
-        /**
-         * @param addresses the usable addresses; at least one
-         * @param refused the unusable addresses, each with the reason
-         */
+        /** A result with at least one usable address. {@code refused} lists unusable addresses, with reasons. */
         record Found(List<IpAddress> addresses, List<String> refused) implements Result {
             public Found {
                 addresses = List.copyOf(addresses);

@@ -24,7 +24,7 @@ record RedisCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         Optional<CheckOptions.Role> wanted = probe.check().options().role();
-        // ROLE alone is not enough: unlike PING, it succeeds while Redis is loading its data or is a stale replica.
+        // Always send PING: it fails while Redis is loading its data or is a stale replica, whereas ROLE would succeed.
         SendExpect dialogue = connection.dialogue(probe).send("PING\r\n");
         String word = require(dialogue, "+PONG", "-NOAUTH", "-NOPERM");
         if (wanted.isEmpty()) {

@@ -6,12 +6,7 @@ import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.util.Optional;
 
-/**
- * Selects connections that match all given criteria.
- *
- * @param target the target; without a port it matches all ports of the address
- * @param client the client's prefix
- */
+/** Selects connections that match all given criteria. A target without a port matches all ports of its address. */
 public record ConnectionFilter(
         Optional<String> proxy,
         Optional<Endpoint> target,

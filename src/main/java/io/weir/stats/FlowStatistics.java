@@ -4,10 +4,7 @@ import io.weir.model.AccessLog;
 import io.weir.stats.AccessLogWriter.AccessLogLoss;
 import java.util.Optional;
 
-/**
- * Owns the consumers of a node's flow events: the event stream, the target latencies, and the access log if it is
- * enabled.
- */
+/** Owns the consumers of a node's flow events: the event stream, the target latencies and the optional access log. */
 public final class FlowStatistics implements AutoCloseable {
 
     private final Latencies latencies = new Latencies();

@@ -115,7 +115,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void the_codec_reports_the_member_status_to_a_callback_when_it_encodes_a_membership_record() {
+    void encoding_a_membership_record_passes_the_members_status_to_a_callback() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }

@@ -100,7 +100,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_frame_is_not_delivered_if_the_wrong_node_answers_at_the_recipients_address() throws IOException {
+    void a_frame_is_not_delivered_if_another_node_has_taken_the_recipients_address() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {
@@ -121,11 +121,11 @@ class MembershipTest {
     }
 
     /**
-     * A configured seed address may lead to a member that is already connected under another address. A second
-     * connection would replace the first, and the two connections would then keep replacing each other.
+     * A configured seed address may lead to a member that is already connected under another address. A node keeps only
+     * one connection per member. If the node kept dialing both addresses, each new connection would replace the other.
      */
     @Test
-    void nodes_stop_connecting_to_a_seed_that_is_a_second_address_of_a_member() throws IOException {
+    void nodes_stop_dialing_a_seed_address_if_it_leads_to_an_already_connected_member() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             fabric.layVip(2);
             fabric.start(1);

@@ -50,7 +50,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void a_configuration_diff_names_an_added_or_removed_sni_route_even_if_it_is_the_only_one() {
+    void a_diff_names_the_sni_route_when_the_first_is_added_or_the_last_is_removed() {
         Desired with = file.desired();
         Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
         assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))

@@ -212,9 +212,9 @@ public final class WeirBalancer implements Balancer {
     }
 
     /**
-     * Removes the BPF pins and the files in /run, as a power loss would. Deleting the network namespace is not enough,
-     * because sockets that are still closing keep it alive for minutes. The pinned BPF links would stay attached to the
-     * old namespace's loopback interface, and Weir would refuse to start in the new namespace.
+     * Removes the BPF pins and the files in /run, as a power loss would. Deleting the network namespace is not enough:
+     * sockets that are still closing keep the old namespace alive for minutes. During that time, the pinned BPF links
+     * stay attached to its loopback interface, so Weir would refuse to start in the new namespace.
      */
     @Override
     public void loseKernelState() {

@@ -19,7 +19,7 @@ class FlowFingerprintSetTest {
     private static final long SECRET = 4711;
 
     @Test
-    void deduplicating_flow_updates_keeps_the_last_one_per_flow_even_if_the_target_changed() {
+    void deduplication_keeps_only_the_last_update_of_a_flow_even_if_its_target_changed() {
         Seed.times(50, random -> {
             long[] fingerprints = new long[random.nextInt(300)];
             Map<Integer, Integer> last = new HashMap<>();
@@ -121,7 +121,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void target_changes_of_two_flows_in_one_hash_bucket_do_not_cancel_out_in_the_digest() {
+    void the_digest_of_a_bucket_changes_even_if_two_of_its_flows_swap_targets() {
         List<FlowRecord> two = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
@@ -159,8 +159,9 @@ class FlowFingerprintSetTest {
     }
 
     /**
-     * The digest is an XOR of flow hashes that are keyed with a secret. Anyone who knows the secret can use Gaussian
-     * elimination to find two sets of flows with the same digest. Those sets must not collide under another secret.
+     * The digest of a set of flows is the XOR of their hashes, which are keyed with a secret. Anyone who knows the
+     * secret can use Gaussian elimination to find two sets with the same digest. With a different secret, the same two
+     * sets must have different digests.
      */
     @Test
     void a_digest_collision_under_one_secret_does_not_occur_under_another_secret() {

@@ -66,7 +66,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_sync_check_requested_during_a_flow_transfer_waits_for_the_end_of_the_transfer() {
+    void a_comparison_of_flow_tables_waits_until_a_running_transfer_has_ended() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();

@@ -56,7 +56,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void sni_routed_flows_of_a_dead_node_are_taken_over_at_once_by_a_peer_that_supports_them() {
+    void a_peer_with_sni_support_takes_over_a_dead_nodes_sni_routed_flows_at_once() {
         IntStream.range(0, 50).forEach(number -> one.splice(number, number));
         nodes.run(MOMENT);
         nodes.kill(one);
@@ -77,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void no_resync_is_needed_when_an_sni_routed_flow_replaces_a_flow_owned_by_an_older_node() {
+    void an_sni_routed_flow_can_replace_an_older_nodes_flow_without_a_resync() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FullNatCases {
 
-    /** Settings for every test that shares the node. A reload cannot change them, so no test may omit them. */
+    /** Every test on the shared node must include these settings, because a reload cannot turn them off. */
     static final String API_AND_METRICS = ":metrics {:enabled true} :admin-api {:enabled true}";
 
     private static final String FULL = ":mode :full-nat ";
@@ -88,7 +88,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void a_container_target_sees_its_gateway_as_the_source_but_a_local_target_sees_the_client() throws IOException {
+    void a_container_sees_its_gateway_as_the_source_but_a_server_on_this_host_sees_the_client() throws IOException {
         assertSeen(office.client, TO_CONTAINER, "container", Office.CONTAINERS_GATEWAY);
         assertSeen(office.client, TO_THIS_HOST, "lb", Office.CLIENT);
     }

@@ -63,7 +63,7 @@ abstract class HealthCases {
     }
 
     @Test
-    void if_all_targets_are_unhealthy_all_are_used_except_a_drained_one() {
+    void if_all_targets_are_unhealthy_every_undrained_target_gets_connections() {
         ControlSite control = shared.withNewService(2, "", settings(""));
         Console console = control.console();
         awaitFirstChecks(console);

@@ -223,8 +223,8 @@ class PoolTest {
     }
 
     /**
-     * This test needs the node's deny list of 100,000 prefixes, which slows down every reload and start. The test
-     * therefore runs as early as possible, and finally replaces the list with a short one.
+     * The shared node starts with a deny list of 100,000 prefixes for this test. The list slows down every reload and
+     * start. So this test runs as early as possible, and ends by replacing the list with a short one.
      */
     @Test
     @Order(2)
@@ -253,7 +253,7 @@ class PoolTest {
 
     @Test
     @Order(8)
-    void a_wildcard_listener_serves_host_addresses_and_skips_a_target_that_is_drained_by_ip() {
+    void a_wildcard_listener_serves_this_hosts_address_and_skips_a_drained_target() {
         serve(8011, 1, 3);
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
                 .containsOnlyKeys("web1", "web3");

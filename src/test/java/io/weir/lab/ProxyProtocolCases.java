@@ -44,9 +44,9 @@ abstract class ProxyProtocolCases {
     private static final int BURST = 60;
 
     /**
-     * Firewall rules that drop everything but SYNs. They keep the server's accept queue empty until all clients have
-     * received a SYN-ACK. Without them, the first connections would fill the queue, and the server would drop the
-     * remaining SYNs.
+     * Firewall rules that make the server drop everything but SYNs. No handshake can complete, so the server's accept
+     * queue stays empty until all clients have received a SYN-ACK. Without these rules, the first connections would
+     * fill the queue, and the server would drop the remaining SYNs.
      */
     private static final String ONLY_SYNS = """
             table inet handshakes {
@@ -168,7 +168,7 @@ abstract class ProxyProtocolCases {
 
     @Test
     @Order(2)
-    void the_proxy_header_has_the_original_addresses_and_needs_no_retransmission_with_ipv4_ipv6_translation()
+    void the_proxy_header_crosses_between_ipv4_and_ipv6_intact_and_without_retransmissions()
             throws Exception {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {

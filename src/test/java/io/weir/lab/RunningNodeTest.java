@@ -179,7 +179,7 @@ class RunningNodeTest {
 
         @Test
         @Order(3)
-        void detach_removes_the_whole_tc_data_path_after_the_node_has_stopped_and_its_vips_are_gone() {
+        void detach_removes_the_whole_tc_data_path_of_a_stopped_node_without_vips() {
             site.balancer()
                     .ip("addr del " + Site.VIP_V4 + "/32 dev front", "addr del " + Site.VIP_V6 + "/128 dev front");
 

@@ -99,7 +99,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_flow_taken_over_from_a_peer_gets_three_tcp_probes_and_three_more_after_a_fin() {
+    void an_idle_flow_is_probed_three_times_after_a_takeover_and_again_after_a_fin() {
         runReplicating(Family.V4, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             report(story, peerFlow(story), 0);
@@ -113,7 +113,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_node_takes_over_and_probes_a_flow_whose_replica_arrives_after_the_clients_fin_or_rst(Family family) {
+    void a_replica_is_taken_over_and_probed_if_this_node_already_saw_the_clients_fin_or_rst(Family family) {
         for (int last : new int[] {RST, FIN | ACK}) {
             runReplicating(family, story -> {
                 story.path()
@@ -131,7 +131,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_flow_is_no_longer_probed_once_its_target_answers_or_it_closes() {
+    void probing_of_an_idle_flow_stops_when_the_target_answers_or_the_connection_closes() {
         runReplicating(Family.V4, story -> {
             report(story, peerFlow(story), 0);
             report(story, PeerFlows.flow(story.family(), OTHER_CLIENT, VIP, TARGET, TCP), RESET);
@@ -158,7 +158,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_a_peer_has_deleted_is_reset_even_if_this_node_has_just_taken_it_over(Family family) {
+    void deleting_a_flow_on_a_peer_resets_the_connection_even_just_after_a_takeover(Family family) {
         for (boolean isPromoted : new boolean[] {false, true}) {
             runReplicating(family, story -> {
                 Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -179,7 +179,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_closed_dsr_flow_is_not_replaced_by_a_peers_stale_copy_that_is_still_open() {
+    void a_stale_report_from_a_peer_does_not_reopen_a_closed_dsr_flow() {
         for (int close : new int[] {FIN | ACK, RST}) {
             runReplicating(Family.V4, story -> {
                 takeOverDsrFlow(story);
@@ -202,7 +202,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_peers_delayed_close_report_still_closes_a_dsr_flow_that_this_node_has_taken_over() {
+    void a_dsr_flow_closes_if_a_peer_reports_its_fins_after_the_takeover() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 
@@ -217,7 +217,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_peers_delayed_close_report_still_closes_a_full_nat_flow_that_this_node_took_over(Family family) {
+    void a_full_nat_flow_closes_if_a_peer_reports_its_last_fin_after_the_takeover(Family family) {
         runReplicating(family, story -> {
             FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN);
 
@@ -229,7 +229,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_closing_full_nat_flow_is_not_replaced_by_a_peers_stale_copy_that_is_still_open(Family family) {
+    void a_stale_report_from_a_peer_does_not_reopen_a_closing_full_nat_flow(Family family) {
         runReplicating(family, story -> {
             FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN | TARGET_FIN);
 

@@ -44,7 +44,10 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
         return new Crossing(story, CLIENT.port(), targets[0], Modes.HOST, Modes.FIRST_PORT);
     }
 
-    /** Fills the default target group with these targets, in round robin order, using their other address family. */
+    /**
+     * Fills the default target group with these targets, in round robin order. IPv4 clients are sent to the targets'
+     * IPv6 addresses, and IPv6 clients to their IPv4 addresses.
+     */
     static void sendTo(Story story, Role... targets) {
         story.node(setup -> sending(Pooling.inTurns(setup, targets), story.family(), Setup.GROUP));
     }

@@ -210,9 +210,9 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /**
-     * Adds a flow that has completed its handshake to {@code flows} and {@code totals}. An ended flow (state REPLACED)
-     * stays in the flow table until it is freed. If a live flow has the same addresses as an ended flow, only the live
-     * flow is kept in {@code flows}.
+     * Adds a flow that has completed its handshake to {@code flows} and {@code totals}. The flow table may hold a live
+     * flow and an ended flow (state REPLACED) with the same addresses, because ended flows are freed only later. In
+     * that case, {@code flows} gets the live flow.
      */
     private void readConfirmed(
             Stored record, Map<Tables.Key, Tables.Flow> flows, Map<Tables.Key, Tables.Totals> totals, long now) {

@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path may connect to a target now. If the client's stream matches no SNI route, the data path
-     * need not wait for a server name: it may connect to the default target as soon as the first bytes have arrived.
+     * Whether the data path is allowed to connect to a target now. If the client's complete data will match no SNI
+     * route, connecting early is harmless. The model then allows it as soon as the first bytes have arrived.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

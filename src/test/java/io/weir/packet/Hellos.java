@@ -128,9 +128,9 @@ final class Hellos {
     }
 
     /**
-     * Makes the data path believe that it is in the middle of the given time period of SYN cookies. The data path
-     * computes the period from the jiffies counter and the configured HZ. A test cannot set the jiffies counter, so
-     * this method changes HZ instead.
+     * Moves the SYN cookie clock to the middle of the given period. (SYN cookies encode time as a period number.) The
+     * data path computes the period from the jiffies counter and the configured HZ. A test cannot set the jiffies
+     * counter, so this method changes HZ instead.
      */
     void enterPeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);
@@ -154,9 +154,10 @@ final class Hellos {
     }
 
     /**
-     * Moves the time at which a target last declined SACK this many days into the past. The tests use such a high
-     * {@link Setup#HZ} that the jiffies of one day overflow 32 bits. This method truncates the length of a day to 32
-     * bits, as the data path does.
+     * Simulates that this many days have passed since a target last declined SACK, by backdating the stored timestamp.
+     *
+     * <p>The tests use such a high {@link Setup#HZ} that the jiffies of one day overflow 32 bits. This method truncates
+     * the length of a day to 32 bits, as the data path does.
      */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
@@ -173,8 +174,8 @@ final class Hellos {
     }
 
     /**
-     * Clears the cache of clients' exact MSS values, as later SYNs would by overwriting its entries. The data path must
-     * then use the rounded MSS in the SYN cookie.
+     * Clears the cache of clients' exact MSS values, to simulate that later SYNs have overwritten its entries. The data
+     * path must then fall back to the rounded MSS that the SYN cookie encodes.
      */
     void forgetExactMss() {
         long offset = HelloLayouts.SET.field("exact_mss").offset();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class RoundRobinTableTest {
 
     @Test
-    void the_slots_of_a_target_with_a_high_weight_are_interleaved_with_those_of_other_targets() {
+    void round_robin_interleaves_a_heavily_weighted_target_with_the_other_targets() {
         assertThat(RoundRobinTable.slots(new int[] {4, 2, 1}, 7)).containsExactly(0, 1, 0, 2, 0, 1, 0);
         assertThat(RoundRobinTable.slots(new int[] {5, 1, 1}, 7)).containsExactly(0, 1, 0, 0, 0, 2, 0);
     }

@@ -230,7 +230,7 @@ class HealthChecksTest {
         "[2001:db8::9],    8443, [2001:db8::9],    2001:db8::9",
         "[2001:db8::9]:1,  8443, [2001:db8::9]:1,  2001:db8::9"
     })
-    void a_configured_host_is_sent_verbatim_and_the_tls_name_omits_its_port(
+    void the_host_option_is_sent_verbatim_in_http_but_without_its_port_in_tls(
             String host, int port, String header, String peer) {
         Probe probe =
                 new Probe(Endpoint.of("10.0.0.1", port), check(Type.HTTPS, "/", Optional.of(host), Optional.empty()));

@@ -26,8 +26,8 @@ class PersistenceSimulationTest {
 
     /**
      * The minimum time between two changes of one client's persistence entry. It must exceed the network delay. Nodes
-     * send an entry's age instead of a timestamp, so a delayed entry looks newer than it is, and could otherwise win
-     * over the next change.
+     * send an entry's age instead of a timestamp, so a delayed entry looks newer than it is. If the changes were closer
+     * together, the delayed first change could overwrite the second.
      */
     private static final int APART_MS = 4_000;
 

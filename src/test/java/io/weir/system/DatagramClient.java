@@ -82,8 +82,9 @@ final class DatagramClient implements Runnable {
     }
 
     /**
-     * Whether this client sends datagrams that exceed the MTU. IPv6 clients of a service with a tunnel do not. Their
-     * fragments would leave no room for the tunnel header, and Weir cannot split an IPv6 fragment further.
+     * Whether this client sends datagrams that exceed the MTU. An IPv6 client never does so if its service uses a
+     * tunnel. The client's fragments would leave no room for the tunnel header, and Weir cannot split an IPv6 fragment
+     * further.
      */
     private boolean sendsLargeDatagrams() {
         Service service = flow.plan.service();

@@ -36,7 +36,7 @@ record Scenario(
             Set<Feature> own = EnumSet.copyOf(features);
             choose(own, Kind.MODE, 1, random);
             choose(own, Kind.FAMILY, 1, random);
-            // The share of options varies. Some services should get few, because one option can hide another's bug.
+            // Vary how many options a service gets. Some services need few, as one option can hide a bug in another.
             sprinkle(own, Kind.OPTION, random.nextDouble(0.1, 0.45), random);
             sprinkle(own, Kind.TRAFFIC, 0.6, random);
             services.add(new Service(number, own));
@@ -63,8 +63,8 @@ record Scenario(
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Each option after SOURCE_NETWORKS in the enum has its own random generator. So appending an option to the
-            // enum does not change the other choices that a seed produces.
+            // Options declared after SOURCE_NETWORKS do not consume numbers from the shared random generator. Adding a
+            // new option to the enum therefore does not change the other choices that a seed produces.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -77,9 +77,11 @@ record Scenario(
 
     /**
      * Inserts random "accidents" between the events. An accident is a fault in a file or in a revision (a version of
-     * the cluster's shared configuration). Few scenarios use revisions, so those that do get more accidents. Adding
-     * accidents does not change the rest of the scenario, because they have their own random generator and never cause
-     * another feature to be added.
+     * the cluster's shared configuration). Few scenarios use revisions, so the scenarios with revisions get more
+     * accidents.
+     *
+     * <p>Accidents have their own random generator and never add other features. Inserting them therefore does not
+     * change the rest of the scenario.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

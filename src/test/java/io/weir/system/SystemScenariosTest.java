@@ -75,7 +75,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void injecting_file_faults_leaves_the_other_events_and_the_configuration_of_a_scenario_unchanged() {
+    void injecting_file_faults_does_not_change_the_rest_of_a_scenario() {
         scenarios(50).forEach(scenario -> {
             Scenario plain = scenario.withoutAccidents();
             assertThat(plain.events()).hasSize(3).allMatch(event -> event.kind == Feature.Kind.EVENT);
@@ -103,7 +103,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void minimizing_a_failing_scenario_keeps_the_parts_that_the_failing_event_depends_on() {
+    void minimizing_a_scenario_keeps_the_prerequisites_of_the_event_that_fails() {
         Function<Scenario, Outcome> trial = scenario -> new Outcome(
                 scenario,
                 0,

@@ -135,7 +135,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Events held back until earlier route changes are sent, because a route change may have caused them. */
+        /** Events that wait until all earlier route changes are sent, so that no event precedes its cause. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {
@@ -287,8 +287,8 @@ public final class EventStreams implements AutoCloseable {
         }
 
         /**
-         * Moves new route changes from the subscription to the backlog. A background thread must also call this method,
-         * because the client's own thread may be blocked in a socket write.
+         * Moves new route changes to the backlog, and discards the backlog if it is too long. A background thread also
+         * calls this method, because the thread that serves a stalled client is blocked in a socket write.
          */
         synchronized void collect() {
             for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {

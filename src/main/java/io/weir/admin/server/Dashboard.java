@@ -79,10 +79,7 @@ final class Dashboard {
     private final Map<String, File> files =
             FILES.stream().map(File::read).collect(Collectors.toUnmodifiableMap(File::path, Function.identity()));
 
-    /**
-     * @param path the path of the file's URL
-     * @param tag the file's ETag
-     */
+    /** A static file of the dashboard, with its URL path, content type, content and ETag. */
     private record File(String path, String type, byte[] bytes, String tag) {
 
         static File read(String name) {

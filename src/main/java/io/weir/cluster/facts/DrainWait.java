@@ -61,19 +61,19 @@ public final class DrainWait {
     }
 
     /**
-     * Sets how often the connections of a draining target are counted. A drain waits at least two intervals for a dead
-     * peer, so that the nodes that take over the peer's flows have time to count them.
+     * Sets the interval at which the connections of a draining target are counted. After a peer dies, a drain waits at
+     * least two intervals. This gives the other nodes time to count the flows that they take over from the peer.
      */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
 
-    /** Sets the test for whether a peer still has flows that no other node has taken over. */
+    /** Sets a predicate that tells whether an absent peer still has flows that no other node has taken over. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         isHeld = held;
     }
 
-    /** Restores the drains after a restart. They wait for each given peer until it rejoins or the wait times out. */
+    /** Restores the drains after a restart. The drains wait for each of {@code peers} to rejoin, up to a timeout. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 
 /**
  * Finds targets whose health checks give different results on different nodes. The cluster shares one health value per
- * target. A node whose own result contradicts that value sends the result to its peers every second. The peers forget
- * the result when these messages stop. Conflicts do not affect weights.
+ * target. If a node's own result contradicts the shared value, the node sends its result to its peers every second. The
+ * peers forget the result when these messages stop. Conflicts do not affect weights.
  */
 final class HealthConflicts {
 

@@ -59,7 +59,7 @@ public record Identity(
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** The maximum length of each list. It is needed because older versions limit the size of an identity. */
+        /** The maximum number of peers in each list, because older Weir versions limit the size of an identity. */
         private static final int MAX_MARKS = 64;
 
         public Standing {
@@ -102,7 +102,7 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true, true);
     }
 
-    /** Whether the node supports {@link LinkKind#CONFIG} links. The bit for session persistence also signals this. */
+    /** Whether the node supports {@link LinkKind#CONFIG} links. They share a capability bit with persistence. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

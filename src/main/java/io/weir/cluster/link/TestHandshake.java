@@ -65,7 +65,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // The tested node would connect back to the address in our identity. To prevent that, send it its own address.
+        // The tested node connects back to the address in our identity. Put the node's own address there, not ours.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

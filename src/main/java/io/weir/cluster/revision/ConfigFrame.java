@@ -30,11 +30,7 @@ public sealed interface ConfigFrame {
     record Status(Set<String> held, String running, String refused, String refusal, String proposed, boolean isOut)
             implements ConfigFrame {}
 
-    /**
-     * Asks a peer to check a proposed revision.
-     *
-     * @param isDryRun whether the revision is only checked, and will not be stored
-     */
+    /** Asks a peer to check a proposed configuration revision. In a dry run, the revision will not be stored. */
     record Check(Revision revision, boolean isDryRun) implements ConfigFrame {}
 
     /**

@@ -7,14 +7,15 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The condition of an imported rule: a predicate, plus the keys under which {@link RuleList} indexes the rule.
+ * The condition of an imported rule: a predicate, plus the keys under which {@link RuleList} indexes the rule. A
+ * connection's keys are its TLS server name, {@code *.domain} for each parent domain of that name, and every prefix
+ * that contains the client's address.
  *
- * @param keySets a connection can match only if it has a key from every set. Its keys are its TLS server name,
- *     {@code *.domain} for each parent domain of that name, and every prefix that contains the client's address
+ * @param keySets a connection can match the rule only if every one of these sets contains one of its keys
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** Larger key sets are not indexed, because many rules that share one long list would need quadratic memory. */
+    /** The size limit of an indexed key set. Without it, many rules that share a long list need quadratic memory. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

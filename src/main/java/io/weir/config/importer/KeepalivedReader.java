@@ -129,8 +129,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // Comment out the include line, because the included lines are inserted after it. Exception: without macro
-        // expansion, any words after the file name were not processed, so a line with such words is kept.
+        // Comment out the include line, because the included lines are inserted after it. Keep the line if it still has
+        // unprocessed words after the file name, which happens only when macros are not expanded.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }
@@ -144,7 +144,7 @@ public final class KeepalivedReader {
     private void take(Line line, List<String> tokens) {
         List<String> words = new ArrayList<>();
         for (String token : tokens) {
-            // "//" starts a comment. Exception: a keyword's first value may be a path, as in "path //status".
+            // "//" starts a comment, unless it begins a path directly after a keyword, as in "path //status".
             if (token.equals("//") || (token.startsWith("//") && words.size() != 1)) {
                 slashComment(line, words, tokens.getLast());
                 return;

@@ -138,8 +138,8 @@ record InterfacePlacement(
     }
 
     /**
-     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. The VIP itself will do if the
-     * backends use the same address family and interface. Otherwise the user must give a floating --source-address.
+     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. The VIP can be that address if the
+     * backends share its address family and interface. Otherwise the user must give a floating --source-address.
      */
     private static void requireMovingSource(
             IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {
@@ -238,7 +238,7 @@ record InterfacePlacement(
                 .max(Comparator.comparing(held -> held.network().prefixLength()));
     }
 
-    /** Returns this host's fixed address for reaching the peer load balancer, never a VIP or other floating address. */
+    /** Returns this host's source address for traffic to the peer. VIPs and floating gateways are never chosen. */
     private static IpAddress own(IpAddress peer, SetupRequest request, Network network) {
         if (network.holds(peer)) {
             throw new SetupException(

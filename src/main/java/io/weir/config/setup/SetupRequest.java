@@ -77,7 +77,7 @@ public record SetupRequest(
                 : families.getFirst();
     }
 
-    /** Returns a VIP in the address family of {@code vip}'s backends: {@code vip} if possible, else the first match. */
+    /** Returns {@code vip} if its backends use its address family, or else the first VIP in the backends' family. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

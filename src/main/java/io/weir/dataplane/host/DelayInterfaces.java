@@ -13,16 +13,19 @@ import java.util.stream.Stream;
 public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
-    /** A veth pair that stays down. Route lookups name it as the ingress device if the real one has forwarding off. */
+    /**
+     * A veth pair that stays down. A BPF route lookup fails if its ingress interface has IP forwarding off. In that
+     * case, the lookup names this veth as its ingress interface instead.
+     */
     ROUTES(4);
 
     /** The entry type under which {@link HostRecord} lists these interfaces. */
     static final String KIND = "waiting-line";
 
-    /** The size limit of the veth's packet queue. The queue never fills: it holds at most 512 fragments of 64 KiB. */
+    /** The byte limit of the veth's queue. It is never reached, as Weir queues at most 512 fragments of 64 KiB. */
     private static final int QUEUE_BYTES = 64 << 20;
 
-    /** The name of the veth pair's first interface ends in this number, and the other name in the next number. */
+    /** The names of the veth pair's two interfaces end in {@code number} and {@code number + 1}. */
     private final int number;
 
     DelayInterfaces(int number) {

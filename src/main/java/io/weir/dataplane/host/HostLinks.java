@@ -54,8 +54,9 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
             "cpsw");
 
     /**
-     * The tun driver is a special case: it accepts redirected frames even without an XDP program. Weir never redirects
-     * to a veth, which accepts such frames only if its other end has XDP or GRO. Weir cannot query that other end.
+     * The tun driver accepts frames from XDP_REDIRECT even if it has no XDP program itself. The veth driver gets no
+     * such exception: it accepts redirected frames only if its other end has XDP or GRO. Weir cannot query the other
+     * end, so it never redirects to a veth.
      */
     private static final String TUN = "tun";
 
@@ -117,7 +118,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the index of the bond that the interface is a member of, or 0. A bond's BPF programs run on members. */
+    /** Returns the index of the interface's bond, or 0 if it has none. A bond's BPF programs run on its members. */
     public int bond(NetworkLink link) {
         return Optional.ofNullable(links.get(link.master()))
                 .filter(master -> master.isKind(BOND))

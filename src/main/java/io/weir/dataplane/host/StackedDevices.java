@@ -77,9 +77,10 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is a macvlan that keepalived created. It is safe to set {@code route_localnet} only on these. They
-     * are in private mode, so all their packets pass through the data path, which drops spoofed ones. In contrast, a
-     * bridge also receives packets from its other ports, and other macvlans receive packets from sibling macvlans.
+     * Whether this is a macvlan that keepalived created. Only on these devices is it safe to set {@code
+     * route_localnet}. They are in private mode, so all their packets pass through the data path, which drops spoofed
+     * loopback addresses. Other devices can be reached without passing through the data path: a bridge from its other
+     * ports, and an ordinary macvlan from its sibling macvlans.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

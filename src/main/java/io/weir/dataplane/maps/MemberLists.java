@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /** Each Maglev table has a list of its distinct targets, which has room for one entry per 16 table slots. */
+    /** The list of a Maglev table's distinct targets has room for one entry for every 16 slots of the table. */
     private static final int SHARE = 16;
 
     /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */

@@ -104,7 +104,10 @@ public final class ImagePlanner {
         return plan(ids, goneSlices, listenerPorts.changed());
     }
 
-    /** Allocates ids and Maglev tables. Call it before {@link #release}, which would free ids still needed. */
+    /**
+     * Allocates ids and Maglev tables for new and changed proxies. Call this before {@link #release}. Otherwise an id
+     * that both an old and a new proxy use would be freed while it is still needed.
+     */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> left = new LinkedHashMap<>();
         previous.parts().forEach(part -> left.put(part.proxy().name(), part));

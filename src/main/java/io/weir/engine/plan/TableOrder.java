@@ -7,6 +7,6 @@ public enum TableOrder {
     BY_ENDPOINT,
     /** Maglev hashing of the targets' addresses without ports, so that a client gets the same host in all groups. */
     BY_HOST,
-    /** Weighted round robin. The slot counts match the weights exactly, so least connections uses this layout too. */
+    /** Weighted round robin. The least-connections algorithm also uses this layout, as it has the exact weights. */
     ROUND_ROBIN
 }

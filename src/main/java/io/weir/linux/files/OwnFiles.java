@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 
 /**
  * Creates, replaces, reads and removes files safely. Every method throws an {@link UntrustedFileException} if an
- * untrusted user could redirect it to another file. Symlinks of trusted users are followed, such as /var/run, or a log
- * directory that an operator has moved.
+ * untrusted user could redirect the path to another file. A symlink is followed if a trusted user owns it. Examples are
+ * /var/run and a symlink to a log directory that an operator has moved.
  */
 public final class OwnFiles {
 
@@ -93,7 +93,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Sets exact permissions on a path under /run/weir, ignoring the umask, as other users' scripts must read it. */
+    /** Overrides the umask for a new path under /run/weir, because the scripts of other users must read that path. */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
             Files.setPosixFilePermissions(created, permissions);
@@ -129,7 +129,7 @@ public final class OwnFiles {
         return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
     }
 
-    /** Atomically replaces a file or symlink. Outside /run/weir, the new file has at most the old permissions. */
+    /** Atomically replaces a file or symlink. Outside /run/weir, this never widens the permissions of the file. */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = name(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
@@ -146,7 +146,7 @@ public final class OwnFiles {
 
     /**
      * Replaces a file in a directory that another user owns. That user could redirect a write with a symlink, so the
-     * file is written outside the directory and then renamed into it. The old file is kept as {@code oldName}.
+     * new file is written outside the directory and then moved into it. The old file is kept as {@code oldName}.
      */
     public static void moveInto(Path directory, String name, String text, String oldName) throws IOException {
         Path foreign = name(directory);
@@ -307,7 +307,6 @@ public final class OwnFiles {
         return parent == null || Files.exists(path) ? path : nearestExisting(parent);
     }
 
-    /** Removes a file or a link, if there is one. */
     public static void remove(Path path) throws IOException {
         Files.deleteIfExists(existing(path));
     }

@@ -45,9 +45,8 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * Finds a peer that holds connections which this node lacks, because they belong to a third node that is dead or
-     * restarting. This node receives those connections only after the third node returns, or other nodes take them
-     * over.
+     * Finds a peer that holds replicated connections of a third node, which is dead or restarting. This node lacks
+     * those connections. It receives them only when the third node returns, or when other nodes take them over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

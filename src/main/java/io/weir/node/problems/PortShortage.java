@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** How long the shortage is reported after a refused SYN. Long enough to last until the client's next retry. */
+    /** How long a shortage of ports is reported after a refused SYN. This outlasts the client's next SYN retry. */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;

@@ -46,7 +46,7 @@ final class InheritedWeights {
     private InheritedWeights() {}
 
     /**
-     * Adds the health results and drains to {@code state} that reproduce the installed Maglev tables.
+     * Infers health results and drains from the installed Maglev tables, and adds them to {@code state}.
      *
      * @param checked the names of the proxies that have health checks
      */
@@ -101,8 +101,8 @@ final class InheritedWeights {
     }
 
     /**
-     * Marks each target that has Maglev slots as healthy, and returns the targets without slots. Omits those whose lack
-     * of slots {@code state} already explains, by a drain, a health override or a circuit breaker.
+     * Marks each target that has Maglev slots as healthy, and returns the targets without slots. A target is left out
+     * if {@code state} already has a drain, a health override or a circuit breaker that explains its lack of slots.
      */
     private static Map<ProxyTarget, Probe> targetsWithoutSlots(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {

@@ -40,13 +40,13 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void session_persistence_gives_equal_lookup_tables_to_proxies_whose_targets_differ_only_in_port() {
+    void with_persistence_two_proxies_choose_the_same_hosts_even_if_the_target_ports_differ() {
         rig.apply(HTTP, HTTPS);
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
 
     @Test
-    void session_persistence_gives_equal_lookup_tables_to_a_route_and_a_proxy_with_the_same_hosts() {
+    void with_persistence_a_source_route_and_a_proxy_choose_the_same_hosts() {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");
@@ -60,7 +60,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void an_unchanged_group_gets_a_new_table_when_persistence_is_enabled() {
+    void enabling_persistence_rebuilds_the_lookup_table_even_if_the_targets_are_unchanged() {
         Proxy https = ProxyText.proxy(HTTPS);
         Proxy before = new Proxy(
                 https.name(), https.listen(), https.defaultGroup(), List.of(), List.of(), false, Optional.empty());
@@ -85,7 +85,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void least_connections_does_not_change_the_lookup_table_of_a_persistent_route() {
+    void a_route_with_persistence_ignores_the_least_connections_algorithm() {
         applySharedGroup();
         List<String> ofRoute = hostsOfRoute();
         rig.apply("web: eth0 80 tcp persistent -> 10.0.0.1:80*50 10.0.0.2:80*50");

@@ -193,7 +193,7 @@ final class Histories {
                 vip.isPresent());
     }
 
-    /** Returns a random pause in seconds, up to five minutes. The extra 2 ms keep it from equalling a timeout. */
+    /** Returns a random pause in seconds, up to five minutes. It has an extra 2 ms, so it never equals a timeout. */
     double pause() {
         int[] halves = {1, 1, 2, 3, 4, 10, 21, 22, 60, 61, 62, 118, 122, 602};
         return halves[random.nextInt(halves.length)] * 0.5 + 0.002;
