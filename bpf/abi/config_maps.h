@@ -190,8 +190,8 @@ struct {
 } settings SEC(".maps");
 
 /*
- * For direct server return: the MAC addresses of remote backend servers, for each VIP. A VIP has entries only if one of
- * its backend servers runs on this host. See is_for_own_server() in endpoint.h. Written by user space.
+ * The MAC addresses of each VIP's backend servers on other hosts, for direct server return. They are stored only for
+ * VIPs that also have a backend server on this host. See is_for_own_server() in endpoint.h. Written by user space.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

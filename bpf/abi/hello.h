@@ -23,9 +23,9 @@ WEIR_ASSERT_SIZE(struct sni_key, 264);
 /*
  * The result of parsing a connection's first bytes as a TLS ClientHello.
  *
- * The values from HELLO_UNKNOWN_NAME to HELLO_INCOMPLETE mean that no SNI route applies. The target is then chosen by
- * the client's address or from the default group. A listener with SERVICE_REJECT_UNNAMED is stricter: it resets the
- * connection if the result is in the range from HELLO_UNREADABLE to HELLO_INCOMPLETE.
+ * If no SNI route applies (HELLO_UNKNOWN_NAME to HELLO_INCOMPLETE), the target is chosen by the client's address or
+ * from the default group. A listener with SERVICE_REJECT_UNNAMED does this only for HELLO_UNKNOWN_NAME and
+ * HELLO_NO_NAME. For the other values in that range, it resets the connection.
  */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
@@ -91,7 +91,7 @@ struct hello_reader {
 	__u32 left;   /* the number of bytes that follow the current field in the enclosing TLS vector */
 	__u32 value;  /* the current TLS field as an integer, built from the bytes read so far */
 	__u16 at;     /* the offset of the next byte to read */
-	__u16 start;  /* the offset of the first byte after the PROXY header, or 0 */
+	__u16 start;  /* the offset of the first byte after the client's PROXY header; 0 if there is no such header */
 	__u16 record; /* bytes left in the current TLS record */
 	__u16 skip;   /* bytes to skip before the next field */
 	__u8 header;  /* how many bytes of the current TLS record's header have been read */
@@ -142,7 +142,7 @@ struct hello {
 	__u8 stage;
 	__u8 outcome;  /* the ClientHello parser's result (enum hello_outcome), before the SNI route is looked up */
 	__u8 tries;    /* how often the SYN or ClientHello was sent to the target since "stage" last changed */
-	__u8 wakeups;  /* how many empty segments sni/tick.h has injected to trigger handling of the current timeout */
+	__u8 wakeups;  /* how often sni/tick.h has injected an empty segment to signal the current timeout */
 	__u8 closed;   /* which ends sent a FIN before the target acknowledged the buffered bytes (enum flow_flag) */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */
 	__u8 pad[5];
@@ -168,8 +168,8 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
 	/*
-	 * The smallest MSS that any of the proxy's targets has announced. The field stays 0 as long as no target has
-	 * announced a smaller MSS than the client of the same connection.
+	 * The smallest MSS that any of the proxy's targets has announced. A target's MSS is recorded only if it is
+	 * below the client's MSS on the same connection. 0 means that none has been recorded.
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
@@ -179,14 +179,14 @@ struct target_options {
 };
 WEIR_ASSERT_SIZE(struct target_options, 20);
 
-/* Per-CPU working memory for SNI routing, shared by the steps of bind(). It supplements struct scratch. */
+/* Per-CPU working memory for SNI routing, used by bind() in sni/bind.h in addition to struct scratch. */
 struct hello_scratch {
 	struct sni_key name;
 	struct arrival arrival;
 	struct segment in;  /* the segment that has arrived */
 	struct segment out; /* the segment to send */
 	struct route route;
-	__u32 hash;	    /* the connection is entry number "way" of the struct hello_set that "hash" selects */
+	__u32 hash;	    /* "hash" selects a struct hello_set, and "way" is the connection's index in that set */
 	__u32 way;
 	__u32 proxy;	    /* proxy, flags and timeout are copied from the listener, if the packet is from a client */
 	__u32 flags;	    /* enum service_flag */
@@ -196,7 +196,7 @@ struct hello_scratch {
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */
 	__u8 made_syn;	    /* the packet has been rewritten into the SYN for the target */
 	__u8 has_route;	    /* true if the field "route" holds an SNI route, from which the target is chosen */
-	__u8 reports_mss;   /* true if bind() must run BIND_REPORT_MSS after it has sent the buffered client data */
+	__u8 reports_mss;   /* true if the step BIND_REPORT_MSS (sni/bind.h) must follow the replay of buffered data */
 };
 WEIR_ASSERT_SIZE(struct hello_scratch, 424);
 

@@ -27,7 +27,7 @@ WEIR_ASSERT_SIZE(struct shadow_owner, 72);
 struct shadow_state {
 	__s64 all;
 	__s64 owned[SHADOW_OWNERS];
-	__u32 jiffies; /* when the BPF program weir_order last ran; user space cannot read jiffies, so it uses this */
+	__u32 jiffies; /* the time of weir_order's last run; user space cannot read jiffies, so this is its clock */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct shadow_state, 2064);
@@ -40,14 +40,14 @@ enum order_work {
 	ORDER_TURN = 4,    /* reassigns a replica to another peer, which has reported the same flow */
 	ORDER_END = 5,	   /* ends one of this node's flows at an operator's request */
 	ORDER_ADOPT = 6,   /* during an upgrade, inserts a flow that was copied from the old flow table */
-	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h; the command's flow is ignored */
+	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h */
 };
 
 enum order_result {
 	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* this node keeps its existing flow; ORDER_CLAIM then removes the peer's replica */
-	ORDER_REFUSED = 3, /* the table has no space for the flow; ORDER_CLAIM then leaves the replica in place */
+	ORDER_KEPT = 2,    /* this node already has the flow and keeps it; for ORDER_CLAIM, the replica is removed */
+	ORDER_REFUSED = 3, /* the table has no space for the flow; for ORDER_CLAIM, the replica stays in place */
 	ORDER_UNKNOWN = 4, /* this node does not have the flow's target, so the replica is stored but cannot be taken over */
 	ORDER_OUTDATED = 5, /* the flow was not stored, because another peer owns a newer connection from the same client port */
 };
@@ -85,7 +85,7 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* for MODE_SPLICED (SNI routing): flow.sequence_offset; used by all commands */
+		__u32 sequence_offset; /* flow.sequence_offset, if the flow is SNI-routed; used by all commands */
 	};
 	__u32 first_sequence; /* for a half-open flow: the sequence number of the client's first byte, see mode/proxy_protocol.h */
 	struct tunnel tunnel; /* copied from flow.tunnel; used by all commands */

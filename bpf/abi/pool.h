@@ -18,7 +18,9 @@ struct load {
 	__s32 active;	  /* the number of open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	/* Counts incomplete handshakes by start time: [0] in the second of the last SYN, [1] one second earlier. */
+	/*
+	 * The number of incomplete handshakes that began in "second" (index 0), and in the second before it (index 1).
+	 */
 	__s32 pending[2];
 	__u32 pad[11];
 };
@@ -42,7 +44,7 @@ struct proxy_options {
 	__u32 persistence_group;       /* a hash of the persistence group's name, so that the value is the same on all nodes */
 	__u32 persistence_timeout_sec; /* 0: the proxy does not use the persistence table */
 	__u16 persistence_prefix[2];   /* the prefix lengths for IPv4 and IPv6 clients */
-	__u32 resets_idle;	       /* nonzero with :on-idle :reset */
+	__u32 resets_idle;	       /* nonzero if idle connections get an RST (:on-idle :reset) */
 };
 WEIR_ASSERT_SIZE(struct proxy_options, 24);
 

@@ -142,13 +142,13 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 /* The fast path's lookup key: two 64-bit words that are compared with the record of an established flow. */
 struct established_key {
 	__u64 word; /* the record's first 8 bytes: client address, client port, state and flags */
-	__u64 end; /* the VIP's address and port (the target's for a reply), then the protocol and family */
+	__u64 end; /* the address and port of the VIP (for a reply, of the target), the protocol and the family */
 };
 
 /*
- * Returns the flow record if it matches the key, or else NULL. The record's state must be read before its other fields.
- * To enforce that order on the CPU, the returned pointer has a data dependency on the record's first 8 bytes, which
- * hold the state.
+ * Returns the flow record if it matches the key, or else NULL. The CPU must read the record's state before its other
+ * fields. To enforce that order, load_after() makes the returned pointer depend on the value of the record's first 8
+ * bytes, which hold the state.
  */
 static __always_inline struct flow *match_established(struct flow *flow, const struct established_key *key,
 						      enum direction direction)
@@ -194,7 +194,7 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
-		return NULL; /* the record has this client but is not a match, so leave it to the general lookup */
+		return NULL; /* only the client matches, so leave this case to the general lookup */
 	if (!flow) {
 		way = second_way(way, expected);
 		/*

@@ -24,10 +24,10 @@ static __always_inline void probe_inherited(struct flow *flow)
 }
 
 /*
- * Schedules new keepalive probes if the flow was taken over from a peer. Call this function when one endpoint sends a
- * FIN or an RST. The connection may now be fully closed, because the other endpoint may have sent its FIN through the
- * peer before the takeover. The earlier probes could not detect that FIN, because a half-closed connection still
- * answers probes.
+ * Schedules new keepalive probes if the flow was taken over from a peer. Call this when one endpoint sends a FIN or an
+ * RST. The other endpoint may have sent its own FIN through the peer, before the takeover. Earlier probes could not
+ * detect that FIN, because a half-closed connection still answers them. If the connection is now fully closed, the new
+ * probes will show it.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {
@@ -55,8 +55,8 @@ static __always_inline void probe_cancel(struct flow *flow)
 
 /*
  * Asks user space to send a keepalive probe if one is due. Returns whether a probe was requested. A flow's three probes
- * are due after one, two and three seconds of idle time. The delays are needed because the expiry timer calls this
- * function many times a second if the flow table is small. The probes would otherwise be sent in one burst.
+ * are due after one, two and three seconds of idle time. Without these delays, all three could be sent in one burst,
+ * because the expiry timer visits each flow of a small table many times a second.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

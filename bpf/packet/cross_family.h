@@ -14,9 +14,9 @@
 #define IPV4_PAYLOAD_MAX (0xffff - sizeof(struct iphdr))
 
 /*
- * Returns how large a packet may be before its translation, so that it fits a link with this MTU afterwards. IPv6
- * routers do not fragment, and the sender of an IPv4 packet without DF expects no ICMP error. Such a packet must
- * therefore fit the minimum IPv6 MTU (RFC 7915 section 4).
+ * Returns the largest size that a packet may have before translation, if it must fit this MTU after translation. An
+ * IPv4 packet without DF must also fit the minimum IPv6 MTU (RFC 7915 section 4). The reason is that IPv6 routers do
+ * not fragment, and a sender that does not set DF expects no ICMP error.
  */
 static __always_inline __u16 mtu_before_translation(const struct packet *packet, __u32 mtu)
 {
@@ -52,8 +52,8 @@ static __always_inline bool translate_transport(hook_context *context, const str
 			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
 	/*
-	 * hook_fix_checksum() has added the change of the IPv6 addresses to skb->csum. Undo that, because these
-	 * addresses are not rewritten in place: the whole IP header is replaced.
+	 * hook_fix_checksum() assumes that the IPv6 addresses are rewritten in place, and has adjusted skb->csum for
+	 * that. Undo the adjustment, because the whole IP header is replaced instead.
 	 */
 	if (packet->family == FAMILY_V6)
 		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));
@@ -61,8 +61,9 @@ static __always_inline bool translate_transport(hook_context *context, const str
 }
 
 /*
- * Returns the fragment header of an IPv6 fragment, or NULL if another extension header follows it. Such a fragment
- * cannot be translated, because removing that header would shift the data of the other fragments.
+ * Returns the fragment header of an IPv6 fragment. Returns NULL if another extension header follows the fragment
+ * header. Translation would have to remove that extension header, which would shift the data of all later fragments.
+ * Such a fragment therefore cannot be translated.
  */
 static __always_inline const struct ipv6_fragment *final_fragment_header(hook_context *context,
 									 const struct packet *packet)

@@ -256,7 +256,9 @@ static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct
 
 static __always_inline bool parse_plain_ipv6(struct packet *packet, const struct ipv6hdr *ip)
 {
-	/* A cheap test for ::1, which needs the general parser. No real host uses the rest of ::/32. */
+	/*
+	 * Leave ::1 to the general parser. Testing for ::/32 is cheaper, and no real host uses the rest of that prefix.
+	 */
 	if (ip->version != 6 || !ip->saddr.in6_u.u6_addr32[0] || !ip->daddr.in6_u.u6_addr32[0])
 		return false;
 	packet->family = FAMILY_V6;

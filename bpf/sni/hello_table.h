@@ -15,8 +15,8 @@
 #include "sni/segment.h"
 
 /*
- * Two nested loops spin on the lock of a set (a bucket of this table), each for this many iterations. That takes 0.1 ms
- * in total, which is ample because the lock is held for only a few microseconds.
+ * The iteration count of each of the two nested loops that spin on the lock of a set (hash bucket). Both loops together
+ * take 0.1 ms. That is ample, because the lock is held for only a few microseconds.
  */
 #define LOCK_TRIES 256
 
@@ -157,9 +157,9 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 }
 
 /*
- * Allocates and clears an entry for a connection, and returns the entry's index in its set (hash bucket). Pass the
- * result of hello_find() as "way". If the connection already has an entry, that entry is reused. Otherwise oldest_way()
- * chooses one.
+ * Allocates and clears an entry for a connection, and returns the entry's index in its set (hash bucket). "way" must be
+ * the result of hello_find(). If the connection already has an entry, that entry is reused. Otherwise oldest_way()
+ * chooses the entry to overwrite.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -172,8 +172,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * An earlier eviction may have marked this connection to be reset, see eviction_note(). But if the client
-	 * missed our ACK, it is now resending all its data. Nothing is lost then, so clear the mark.
+	 * This connection may have been evicted earlier and marked for a reset, see eviction_note(). But a client that
+	 * missed our ACK is now resending all its data, so the eviction has lost nothing. Clear the mark.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -129,8 +129,8 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 /*
  * Resizes the packet to "length" bytes, and cancels any pending checksum offload.
  *
- * The kernel cancels the offload if the start of the transport header is removed. So this function removes those bytes
- * and immediately adds as many back. Without adding them back, the next resize would fail on older kernels.
+ * The kernel cancels the offload when the first bytes of the transport header are removed, so this function removes
+ * them. It then restores the old length at once, because the next resize would otherwise fail on older kernels.
  *
  * The packet may stay longer than requested: the kernel never trims a packet to less than the offset of its transport
  * header.

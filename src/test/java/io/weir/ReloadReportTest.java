@@ -66,7 +66,7 @@ class ReloadReportTest extends ReloadFixture {
     }
 
     @Test
-    void subscribers_get_the_changed_routes_of_a_reload_in_one_batch() {
+    void subscribers_get_all_route_changes_of_a_reload_in_one_batch() {
         String one = "{:ip \"10.0.0.1\" :port 1 :weight 50 :health-check {:type :http :path \"/\"}}";
         String two = one.replace(":port 1", ":port 2");
         String routed = WEB.replace(":default-target", """

@@ -31,8 +31,8 @@ interface ControlBenchmark {
     String describe(int size);
 
     /**
-     * Returns how many times {@link #measure} runs for each workload size. This number is not used when
-     * {@code --against} compares two source trees.
+     * Returns how many times {@link #measure} runs for each workload size. The number is ignored if the option
+     * {@code --against} is given, which compares this build of Weir with another.
      */
     default int rounds(Effort effort) {
         return 1;

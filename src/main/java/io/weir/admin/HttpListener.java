@@ -60,7 +60,6 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
         return connector;
     }
 
-    /** Creates the exception for a failed start. Its message quotes the operating system's error. */
     public IllegalStateException startFailure(Exception failure) {
         Throwable cause = failure;
         while (cause.getCause() != null) {

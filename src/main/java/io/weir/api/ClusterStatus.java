@@ -64,7 +64,6 @@ public record ClusterStatus(
             Map.of(),
             Set.of());
 
-    /** Creates a status with an empty list for {@code withoutForwardSecrecy}. */
     public ClusterStatus(
             State state,
             Optional<NodeId> node,

@@ -17,7 +17,6 @@ public interface PinnedNode {
     /** Signals the node to reload its configuration file, waits for the result, and returns the changes. */
     List<Change> reload();
 
-    /** Returns the changes from the running configuration to the wanted one. */
     List<Change> difference(Desired wanted);
 
     /**

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  */
 final class MissingPeers {
 
-    /** The number of addresses tried at once, limited so that a hundred dead peers do not cause a flood. */
+    /** How many addresses are tried at once. The limit prevents a flood of attempts if a hundred peers are dead. */
     private static final int AT_ONCE = 2;
 
     private static final int REMEMBERED = 256;

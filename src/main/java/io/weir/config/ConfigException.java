@@ -12,7 +12,7 @@ public final class ConfigException extends RuntimeException {
     private final transient List<ConfigFinding> findings;
     private final String fileName;
 
-    /** Each error's message is prefixed with {@code fileName}, unless that is empty. Needs at least one error. */
+    /** Requires at least one error. A non-empty {@code fileName} is put in front of each error's message. */
     public ConfigException(String fileName, List<ConfigError> errors) {
         this(
                 errors.stream()

@@ -34,7 +34,6 @@ public final class ConfigText {
         return written.text.toString();
     }
 
-    /** Formats a {@link ConfigTree} value on one line. */
     static String line(Object value) {
         ConfigText written = new ConfigText();
         written.flat(value, Integer.MAX_VALUE);

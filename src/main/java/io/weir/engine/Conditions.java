@@ -20,9 +20,9 @@ import java.util.stream.Stream;
  * @param health the results of health checks
  * @param forced the operator's health overrides: true is healthy, false is administratively down
  * @param circuits the circuit breakers. An absent circuit is closed and has no errors
- * @param drains the drains. A finished drain stays until the target is drained again or removed
+ * @param drains the latest drain of each target. A finished drain stays until the target is drained again or removed
  * @param backSince when each recovering target began to recover; absent once it has its full weight
- * @param balances unused and always empty, because the data path implements least connections itself
+ * @param balances unused and always empty, because the data path implements the least-connections algorithm itself
  * @param tallies the latest counters of each endpoint
  */
 public record Conditions(
@@ -47,7 +47,6 @@ public record Conditions(
         tallies = Map.copyOf(tallies);
     }
 
-    /** Whether the target gets no new connections because of a drain. */
     public boolean isDrained(ProxyTarget target) {
         return Optional.ofNullable(drains.get(target))
                 .map(Drain::withholdsWeight)

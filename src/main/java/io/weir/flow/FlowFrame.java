@@ -30,7 +30,8 @@ sealed interface FlowFrame {
      * The header of a frame.
      *
      * @param number the frame's sequence number in the stream, starting at 1
-     * @param millis the low 32 bits of the sender's clock when it started the frame. Only differences are meaningful
+     * @param millis the low 32 bits of the sender's clock when it began to build the frame. The value is meaningful
+     *     only relative to other frames
      */
     record Head(int stream, int number, int millis) {}
 
@@ -43,13 +44,13 @@ sealed interface FlowFrame {
      */
     record Hello(Head head, long table, long secret) implements OwnerFrame {}
 
-    /** Starts a full transfer of the flows in these hash buckets. Live changes of any flow may be interleaved. */
+    /** Starts a transfer of all flows in these hash buckets. Updates of any flow may arrive during the transfer. */
     record Begin(Head head, BitSet buckets) implements OwnerFrame {}
 
     /** Carries opened and closed flows, in the order in which the events occurred. */
     record Changes(Head head, List<Change> changes) implements OwnerFrame {}
 
-    /** Ends a transfer started by {@link Begin}. The receiver drops any flow of those buckets that was not sent. */
+    /** Ends a transfer. In the buckets listed by {@link Begin}, the receiver drops all flows that were not sent. */
     record End(Head head, Digest digest) implements OwnerFrame {}
 
     /** Carries a checksum of all flows sent so far, so that the receiver can verify its copy. */

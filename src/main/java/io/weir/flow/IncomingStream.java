@@ -50,7 +50,7 @@ final class IncomingStream {
     long repairs;
     long restarts;
 
-    /** Grows while the initial sync advances: counts its frames, and the HELLOs that the peer repeats before it. */
+    /** Counts the frames of the initial sync, and the HELLO frames that the peer repeats before that sync. */
     long progress;
 
     IncomingStream(NodeId owner, Shadows shadows, FlowOwners owners, Consumer<FlowFrame.Answer> answers, long now) {
@@ -124,7 +124,7 @@ final class IncomingStream {
             return;
         }
         if (state == State.LOST || state == State.SILENT) {
-            sendRestartRequest(frame.stream(), now); // a peer that disabled replication may have enabled it again
+            sendRestartRequest(frame.stream(), now); // if SILENT, the peer may have re-enabled replication
             return;
         }
         if (frame.stream() != stream) {
@@ -251,7 +251,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            // Both nodes may claim to forward the same flow. Resend this node's claims, so that the peer notices too.
+            // This node and the peer may both claim a flow. Resend our claims, so that the peer sees the conflict.
             owners.resend(owner, flows.requests().settle(now));
             answers.accept(new FlowFrame.Ask(stream, due));
         }

@@ -121,7 +121,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         enqueue(now -> exchange.dead(peer, living, now));
     }
 
-    /** Reports this host's addresses that could be VIPs. Call this at the start and after each change. */
+    /** Sets the addresses of this host that could be VIPs. Call this at startup, and whenever they change. */
     public void addresses(Set<IpAddress> current) {
         enqueue(now -> exchange.addresses(current, now));
     }
@@ -152,7 +152,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return incomplete;
     }
 
-    /** Counts the local flows that a peer cannot store because its version is too old. Empty during initial sync. */
+    /** Counts the local flows that a peer with an older Weir version cannot store. Empty during the initial sync. */
     public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
         CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
         enqueue(_ -> answer.complete(exchange.unheld(peer)));

@@ -35,7 +35,7 @@ public final class InterruptiblePoll {
         }
     }
 
-    /** Waits for input or an error. Returns false after {@link #end} or the timeout, which -1 disables. */
+    /** Waits for input or an error. Returns false after {@link #end} or a timeout. Pass -1 for no timeout. */
     public boolean awaitInput(int timeoutMillis) {
         if (ended) {
             return false; // the descriptors may already be closed

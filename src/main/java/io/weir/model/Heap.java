@@ -6,7 +6,6 @@ package io.weir.model;
  */
 public final class Heap {
 
-    /** The maximum heap size, in bytes. */
     public static final long LIMIT = Runtime.getRuntime().maxMemory();
 
     /**

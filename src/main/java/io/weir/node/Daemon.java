@@ -45,7 +45,7 @@ public final class Daemon implements Configurations, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
-    /** An engine loop that stalls this long counts as hung. This is long because busy CPUs delay BPF map updates. */
+    /** The engine counts as hung if it stalls this long. The limit is high because busy CPUs delay BPF map updates. */
     private static final long ENGINE_STALL_MS = 20_000;
 
     private final Node node;
@@ -119,7 +119,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                 () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
     }
 
-    /** Saves the allow and deny lists for the next start. Skipped with {@code :revisions true}, which stores them. */
+    /** Saves the allow and deny lists for the next start, unless they are stored in configuration revisions. */
     private void saveClientLists() {
         configuration()
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())
@@ -232,7 +232,6 @@ public final class Daemon implements Configurations, AutoCloseable {
         }
     }
 
-    /** Returns one line for each interface, with the XDP or TC mode in which the data path is attached. */
     public List<String> attachments() {
         return node.operations.interfaces().list().stream()
                 .map(hook -> hook.interfaceName() + ": "

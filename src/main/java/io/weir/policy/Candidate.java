@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  * @param exclusions all exclusions that apply, most important first
  * @param halfOpenShare the fraction of its weight (0 to 1) that the target gets while its circuit is half-open
  * @param recoveryPercent the percentage of the weight (1 to 100) during slow start; otherwise 100
- * @param connectionsFactor a multiplier that cancels the weight if least connections must ignore weights; otherwise 1
+ * @param connectionsFactor normally 1. The unweighted least-connections algorithm sets it to {@code 1 / weight}, which
+ *     makes the weights of all targets equal
  */
 public record Candidate(
         int weight,
@@ -103,12 +104,11 @@ public record Candidate(
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
-    /** Whether the target is an unused backup or has weight 0, so that it has no traffic to redistribute. */
+    /** Whether the target is an unused backup or has weight 0. Such a target has no traffic to redistribute. */
     boolean isSpare() {
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }
 
-    /** Whether the target is neither excluded nor half-open. */
     boolean isSound() {
         return exclusions.isEmpty() && halfOpenShare.isEmpty();
     }

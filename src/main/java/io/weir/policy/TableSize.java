@@ -18,7 +18,10 @@ public final class TableSize {
     /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** Groups with more targets get at most {@link #LARGEST_FOR_MANY} slots, as a maximal table takes 30 ms to fill. */
+    /**
+     * A group with more targets than this gets at most {@link #LARGEST_FOR_MANY} table slots. The cap saves time: a
+     * table of the largest size takes 30 ms to fill.
+     */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;
@@ -32,7 +35,8 @@ public final class TableSize {
      * least 4,099 and gives every target 100 slots or more. It is capped at 655,373, or at 262,147 for more than 64
      * targets. The fallbacks are all smaller entries with at least one slot per target.
      *
-     * @param weights the configured weights of all targets, so that taking a target out of service keeps the size
+     * @param weights the configured weights of all targets. Include targets that are out of service, so that a failure
+     *     or a drain does not change the table size
      */
     public static List<Integer> choices(int[] weights) {
         if (weights.length == 1) {

@@ -43,16 +43,16 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy of this check that connects as the proxy's traffic does: with the proxy's PROXY protocol header,
-     * and via the VIP in direct server return. If the check has a port that the proxy does not use, the check tests
-     * another service, so it connects directly and without a header.
+     * Returns a copy of this check that connects like the proxy's traffic: it sends the proxy's PROXY protocol header,
+     * and with direct server return it connects to the VIP. A check on a port that the proxy does not use is assumed to
+     * test another service. Such a check still connects directly, without a header.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** Returns how the check connects. This follows the proxy that was passed to {@link #behind}, if any. */
+    /** Returns how the check connects: like the traffic of the proxy given to {@link #behind}, if there is one. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());

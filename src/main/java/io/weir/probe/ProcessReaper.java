@@ -16,8 +16,9 @@ import java.util.stream.Stream;
  * Kills the processes that a health check's external program leaves behind. Each program runs in its own session. Its
  * children stay in that session even if they create a process group, as timeout(1) does.
  *
- * <p>A daemon leaves the session, so it is found by an inherited environment variable. If the program exited by itself,
- * its daemons are left running, because programs such as sendmail and ssh start daemons on purpose.
+ * <p>A child that becomes a daemon leaves the session, so it is recognized by an environment variable that it
+ * inherited. Daemons are killed only if the check's program had to be killed too. Otherwise they keep running, because
+ * programs such as sendmail and ssh start daemons on purpose.
  */
 public final class ProcessReaper implements AutoCloseable {
 
@@ -63,7 +64,7 @@ public final class ProcessReaper implements AutoCloseable {
         return closed;
     }
 
-    /** Kills the running programs, and the children that any program has left behind, before it returns. */
+    /** Kills the running programs and all leftover child processes. Does so synchronously, without the batch delay. */
     @Override
     public void close() {
         synchronized (this) {

@@ -103,7 +103,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Schedules a task's next run. Skips each run whose earliest possible time, given the jitter, has passed. */
+    /** Schedules a task's next run. Skips missed runs, and any run that jitter could shift into the past. */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.regular, entry.interval) + 1);

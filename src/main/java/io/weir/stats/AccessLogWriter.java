@@ -39,7 +39,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long dropped log lines are reported as a problem: long enough for a metrics scrape to see it. */
+    /** How long the warning about dropped log lines lasts. This is long enough for a metrics scrape to see it. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
     private final Subscription<Sourced<Closed>> subscription;
@@ -124,7 +124,7 @@ final class AccessLogWriter implements AutoCloseable {
         return lost > 0 && nowNanos - lastLossNanos < LOSS_REPORTED.toNanos();
     }
 
-    /** Stops reporting dropped log lines as a problem. Called once the log file can be written again. */
+    /** Clears the warning about dropped log lines. Called once the log file can be written again. */
     private synchronized void forgetLosses() {
         lostBefore = subscription.lost();
         lastLossNanos = System.nanoTime() - LOSS_REPORTED.toNanos();
@@ -227,7 +227,7 @@ final class AccessLogWriter implements AutoCloseable {
     public void close() {
         subscription.close();
         failedOnes.close();
-        stop.countDown(); // an interrupt would close the file in the middle of a line, so use a latch
+        stop.countDown(); // stop the writer with a latch, because an interrupt would close the file in mid-line
         if (Interrupts.await(thread::join)) { // if the wait is interrupted, the writer may still be using the file
             finish();
             file.close();

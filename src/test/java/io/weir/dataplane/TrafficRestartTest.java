@@ -30,8 +30,8 @@ class TrafficRestartTest {
      * The data path ignores packets to addresses that are missing from its VIP filter. After a restart, the filter must
      * therefore still contain the VIP of every open connection, even if the VIP's listener was removed.
      *
-     * <p>The test first clears the filter by adding a wildcard listener. This forces the restart to rebuild the filter.
-     * An upgrade from the first release has to rebuild it too.
+     * <p>The test first adds a wildcard listener, which clears the filter. The restarted node must then rebuild the
+     * filter, just as it must after an upgrade from Weir's first release.
      */
     @Test
     void connection_of_a_removed_listener_survives_a_restart() throws Exception {

@@ -117,7 +117,7 @@ public final class NatBalancer implements Balancer {
         daemon = Optional.of(BackgroundProcess.start(
                 rack.path(place.role()),
                 List.of("conntrackd", "-C", files.resolve("conntrackd.conf").toString())));
-        Until.within(TIMEOUT, () -> known(files, "internal") >= 0); // wait until keepalived can notify conntrackd
+        Until.within(TIMEOUT, () -> known(files, "internal") >= 0); // wait until conntrackd accepts commands
     }
 
     /**

@@ -113,7 +113,7 @@ final class Survey {
         return marked.values().stream().flatMap(List::stream).anyMatch(talk -> talk.isBehind(from(talk), now));
     }
 
-    /** The time since which the connection has been waiting for data. */
+    /** Returns the time at which the connection began to wait for data. */
     private long from(Talk talk) {
         return talk.kind() == Kind.IDLE || talk.kind() == Kind.YOUNG ? probed : since;
     }

@@ -27,7 +27,7 @@ final class Talk {
         IDLE,
         /** The connection only receives data, which the server sends at a fixed interval. */
         PUSH,
-        /** The connection sends one request and closes soon after. New connections of this kind open continuously. */
+        /** A short-lived connection that sends one request. The client opens such connections continuously. */
         YOUNG
     }
 
@@ -60,7 +60,6 @@ final class Talk {
         this.started = now;
     }
 
-    /** Starts to connect. */
     static Talk open(Room room, Kind kind, long stream, InetSocketAddress from, InetSocketAddress vip, long now) {
         try {
             SocketChannel channel = SocketChannel.open();

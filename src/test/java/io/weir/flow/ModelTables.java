@@ -49,7 +49,7 @@ final class ModelTables implements OwnFlows, Shadows {
     long capacity = Long.MAX_VALUE;
     boolean fails;
 
-    /** If a peer replicates the flow with this key, the model refuses it as if the table were full. */
+    /** The key of a flow whose replica the model refuses to store, as if the table were full. */
     Optional<Key> unwanted = Optional.empty();
 
     record Key(Protocol protocol, Flow.Peer client, Flow.Peer vip) {

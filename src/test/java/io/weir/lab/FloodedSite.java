@@ -38,7 +38,7 @@ final class FloodedSite {
      */
     private static final int OPEN_QUESTIONS = 16;
 
-    /** Limits the rate of new connections, so that the client does not run out of ports. */
+    /** The pause between new connections. It keeps the client from running out of ports. */
     private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(200);
 
     /** Enough time for three SYNs, which are sent after 0, 1 and 3 seconds. */

@@ -119,7 +119,7 @@ class LocalClientsTest {
 
     @Test
     @Order(7)
-    void translation_between_ipv4_and_ipv6_to_a_local_target_needs_no_configured_source_address() throws IOException {
+    void a_local_target_serves_clients_of_the_other_ip_version_without_a_source_address_setting() throws IOException {
         office.weir.reload(office.configuration(crossingToThisHost(), ""));
         assertLocalTargetsServeTheOtherFamily();
     }
@@ -173,7 +173,7 @@ class LocalClientsTest {
      */
     @Test
     @Order(9)
-    void local_clients_are_not_refused_on_an_address_that_the_daemon_has_not_noticed_yet() throws IOException {
+    void local_clients_can_connect_to_a_host_address_that_was_added_while_weir_was_down() throws IOException {
         String proxies = everywhere(80, Office.FAR.both(), FULL) + crossingToThisHost();
         office.weir.reconfigure(office.configuration(proxies, ""));
         node.kill();
@@ -196,7 +196,7 @@ class LocalClientsTest {
     /** This test relies on the node restart in the test with {@code @Order(9)}, which keeps the same proxies. */
     @Test
     @Order(10)
-    void translation_between_ipv4_and_ipv6_to_a_local_target_still_works_after_a_restart() throws IOException {
+    void a_local_target_still_serves_clients_of_the_other_ip_version_after_a_restart() throws IOException {
         assertLocalTargetsServeTheOtherFamily();
     }
 
@@ -214,12 +214,13 @@ class LocalClientsTest {
 
     @Test
     @Order(12)
-    void without_the_local_clients_option_a_listener_on_lo_serves_only_assigned_addresses_not_their_subnet()
+    void a_listener_on_lo_without_the_local_clients_option_does_not_serve_the_rest_of_an_assigned_subnet()
             throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
-        // Add a second proxy with :local-clients. Without one, Weir would refuse to listen on lo in native XDP mode.
+        // In native XDP mode, Weir listens on lo only if some proxy has :local-clients. So add a second proxy that
+        // does.
         office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
         assertServed(Office.BALANCER, 80, "far");
         try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {
@@ -245,9 +246,7 @@ class LocalClientsTest {
         assertServed(Office.VIP, 88, "far");
     }
 
-    /**
-     * The client sends on lo, whose MTU is far larger than that of the link to the server, so its datagrams do not fit.
-     */
+    /** The client sends on lo, which has a very large MTU. Its datagrams are too large for the link to the server. */
     @Test
     @Order(2)
     void large_datagrams_of_a_local_client_are_fragmented_by_weir_in_ipv4_and_by_the_client_in_ipv6()

@@ -65,8 +65,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending traffic, so that node one gives up ownership of its flows. Node one gives up a flow only
-            // after node two has seen one of its packets at least two seconds after the last packet that node one saw.
+            // Keep sending traffic until node one has given up ownership of its flows. It gives up a flow once node two
+            // has seen a packet of that flow at least two seconds later than node one last did.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();
@@ -186,7 +186,7 @@ class PairTest {
     /** Runs last, because it changes the configuration and does not restart the failed node. */
     @Test
     @Order(7)
-    void sni_connections_in_full_nat_survive_the_failure_of_their_load_balancer() {
+    void sni_routed_connections_in_full_nat_mode_survive_a_failover() {
         drill.startVrrp();
         closeConnections();
         drill.rack().places().forEach(place -> weir(place).reloadByName());

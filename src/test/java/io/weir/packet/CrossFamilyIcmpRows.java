@@ -194,7 +194,7 @@ final class CrossFamilyIcmpRows {
                 .counting(Reason.UNTRANSLATABLE);
     }
 
-    /** Returns a packet's IP headers and at most this many bytes after them. */
+    /** Returns a packet's IP headers, followed by at most {@code bytes} bytes of its IP payload. */
     private static byte[] quote(Packet packet, int bytes) {
         byte[] whole = packet.network();
         return Arrays.copyOf(whole, whole.length - Math.max(0, packet.transportBytes().length - bytes));

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /** The minimum number of slots that a group's Maglev table needs for a list of its targets to be stored too. */
+    /** A group's list of targets is stored only if its Maglev table has at least this many slots. */
     private static final int LISTED = 64;
 
     /**
@@ -150,7 +150,7 @@ final class Installation implements AutoCloseable {
         }
     }
 
-    /** Makes each interface accept every interface's MAC, because some tests send on the wrong interface. */
+    /** Makes each interface accept the MACs of all interfaces, because some tests send on the wrong interface. */
     private void localMacs(Arena arena) {
         for (Side side : Side.values()) {
             addLocalMac(side.mac(), 0, arena);
@@ -320,8 +320,8 @@ final class Installation implements AutoCloseable {
         for (Setup.Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // Behind a port range, a target may listen on the same port as the listener. So mark each port as a
-                // target port too. The PORT_TARGET_* bit is two bits above the PORT_LISTENER_* bit.
+                // If the listener has a port range, a target may use the same ports as the listener. So also mark each
+                // port as a target port. The PORT_TARGET_* bit is two bits above the PORT_LISTENER_* bit.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

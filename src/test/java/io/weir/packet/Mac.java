@@ -8,7 +8,7 @@ public record Mac(long bits) {
 
     public static final Mac NONE = new Mac(0);
 
-    /** The address of an interface of the load balancer to which the data path is not attached. */
+    /** The MAC address of a load balancer interface that has no BPF program attached. */
     static final Mac UNATTACHED = new Mac(0x0200_0000_7f01L);
 
     public byte[] bytes() {

@@ -39,7 +39,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the node's operations on flows replicated from peers. {@link PromotionRows} tests the packets of such flows.
+ * Tests the commands that store, remove and take over flows replicated from peers. {@link PromotionRows} tests how the
+ * data path handles the packets of such flows.
  */
 @KernelTest
 class ShadowsTest extends SurroundedTest {
@@ -158,7 +159,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_peers_flow_replaces_a_local_flow_from_the_same_client_port_only_if_it_is_newer(Family family) {
+    void only_a_newer_flow_from_a_peer_replaces_a_local_flow_with_the_same_client_port(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.later(5);
@@ -174,7 +175,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_replica_is_not_replaced_by_another_peers_older_flow_from_the_same_client_port(Family family) {
+    void an_older_flow_from_a_second_peer_does_not_replace_a_replica_with_the_same_client_port(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord earlier = flow(story, CLIENT, VIP, OTHER_TARGET);
             FlowRecord later = PeerFlows.aged(flow(story, CLIENT, VIP, TARGET), Duration.ofSeconds(2));
@@ -215,7 +216,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_local_flow_is_kept_if_the_replica_table_is_full(Family family) {
+    void a_local_flow_is_kept_if_there_is_no_room_for_the_replica_that_would_replace_it(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(setup -> setup.withBuckets(1));
             story.handshake();

@@ -254,9 +254,9 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Advances the clock by 0.3 s, which is short enough that no handshake times out during the test. Does nothing
-         * if any connection that holds a source port is closed. Otherwise a later packet could arrive a second after
-         * the RST, which would reopen the closed connection.
+         * Advances the clock by 0.3 s, which is too short for any handshake to time out during the test. The clock
+         * stands still while a connection in stage CLOSED holds a source port. If it advanced, a packet could arrive a
+         * second after that connection's RST, and would reopen the connection.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -44,7 +44,7 @@ public final class Step {
         this.done = done;
     }
 
-    /** Expects one counter of the target to increase by one. The expected changes of a counter are added up. */
+    /** Expects a counter of the target to increase by one. Repeated calls for the same counter add up. */
     public Step counting(Role target, Count count) {
         return counting(target, count, 1);
     }
@@ -61,7 +61,7 @@ public final class Step {
         return this;
     }
 
-    /** Expects that a counter of TARGET increases by one. */
+    /** Expects a counter of the default target ({@link Role#TARGET}) to increase by one. */
     public Step counting(Count count) {
         return counting(Role.TARGET, count);
     }
@@ -139,7 +139,7 @@ public final class Step {
         check(Hook.Verdict.PASSED, expected.frame());
     }
 
-    /** Expects the packet to be translated and left for the kernel's stack to send, as is always the case at egress. */
+    /** Expects the packet to be translated and passed on to the kernel. The egress hook always forwards this way. */
     public void translated(Packet expected) {
         countPacket(expected);
         check(Hook.Verdict.PASSED, expected.frame());
@@ -173,7 +173,7 @@ public final class Step {
         return this;
     }
 
-    /** Expects the data path to generate these segments on the client's behalf, at the client-facing interface. */
+    /** Expects the data path to inject these segments at the client-facing interface, as if the client sent them. */
     Step feeding(List<Packet> segments) {
         fed = segments;
         return this;

@@ -117,10 +117,7 @@ final class Connection {
     volatile boolean timedOut;
     volatile boolean wasReset;
 
-    /**
-     * The time at which the client began its last complete exchange. It is a lower bound for the start of the
-     * connection's idle period.
-     */
+    /** When the client began its last complete exchange. The connection cannot have become idle before this time. */
     volatile double lastExchange = NEVER;
 
     /** For a {@code :per-datagram} listener, this list has a separate record for each datagram that was answered. */
@@ -200,7 +197,7 @@ final class Connection {
         sockets.forEach(Connection::reset);
     }
 
-    /** Resets the client's TCP socket. It is the first in the list, because it is created before the server's. */
+    /** Resets the client's TCP socket. That socket is first in the list, because it is created before the server's. */
     void resetClient() {
         sockets.stream().findFirst().ifPresent(Connection::reset);
     }

@@ -207,8 +207,8 @@ enum Feature {
             // already gives each node its own source addresses. With NAT, the servers would need connection marks to
             // route each reply back through the right node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // In DSR mode, Weir rejects all of these features except SERVER_RESETS. SERVER_RESETS is excluded because a
-            // server's RST bypasses Weir, which would then count the connection as open for minutes.
+            // With DSR, a server's RST (SERVER_RESETS) bypasses Weir, which would then count the connection as open for
+            // minutes. Weir refuses to combine DSR with the other features in this list.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // With two VRRP masters, the VIP is a local address on both nodes. A packet that one node sends to the VIP
             // therefore never reaches the other node.
@@ -220,8 +220,8 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // If a server runs on a node, the router may send its replies back to that node. Weir does not trust such
-            // replies, so it would miss the server's FIN; see docs/full-nat.md.
+            // If a server runs on a node, the router may send the server's replies back to that same node. Weir
+            // forwards such replies but does not trust them, so it would miss the server's FIN; see docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);

@@ -159,9 +159,10 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy's configuration lists NAT source addresses. The list is also required if all hosts are on one
-     * switch and no VIP has the targets' address family. On one switch, a node normally uses the VIP as its NAT source.
-     * Without a suitable VIP it would use its host address, and connections would not survive a failover.
+     * Whether the proxy's configuration lists NAT source addresses. Besides the feature SOURCE_ADDRESSES, one case
+     * needs the list: all hosts are on one switch, and no VIP has the targets' address family. On one switch, a node
+     * normally uses the VIP as its NAT source. Without a suitable VIP it would use its host address, and connections
+     * would not survive a failover.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

@@ -37,7 +37,6 @@ public final class Run {
         return command("sh", "-ec", line);
     }
 
-    /** Runs a command and returns its exit status. */
     public static int status(String... words) {
         return run("", words).status();
     }

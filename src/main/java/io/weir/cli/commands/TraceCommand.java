@@ -155,9 +155,9 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return forwards a packet with unchanged IP addresses, so print its target instead. Two other
-        // kinds of packet also look unchanged, and are excluded: an ICMP error, which may be going to the client, and a
-        // packet that Weir has fragmented, because only its fragments are translated.
+        // Direct server return leaves the IP addresses unchanged, so print the packet's target instead. Do not do this
+        // for an ICMP error, which may be going to the client. Do not do it for a packet that Weir has fragmented
+        // either: that packet looks unchanged only because Weir translates the fragments, not the original.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.reason().equals(Optional.of("fragmented"))

@@ -27,8 +27,8 @@ final class UsageProblem {
     }
 
     /**
-     * @param otherErrors the other errors in the command line. If {@code exception} is about a missing argument and one
-     *     of these errors is an unknown option, the unknown option is reported instead.
+     * @param otherErrors the other errors in the command line. If {@code exception} reports a missing argument, an
+     *     unknown option among these errors takes precedence over it
      */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         return switch (exception) {

@@ -78,7 +78,6 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /** Waits until the process ends, and returns its output. Fails if the process failed. */
     List<String> finish() {
         try {
             if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {

@@ -62,7 +62,7 @@ public final class HostRequirements {
         return findings;
     }
 
-    /** Returns the problems that prevent a start on this host, regardless of the user and the working directory. */
+    /** Returns the problems that would keep Weir from starting on this host, for any user and working directory. */
     public static List<String> startupErrors(Desired desired) {
         List<String> errors = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = desired.proxies().stream()
@@ -155,7 +155,6 @@ public final class HostRequirements {
         return found;
     }
 
-    /** Runs a check, and returns the message if it throws the given exception type. Otherwise returns empty. */
     private static Optional<String> refusal(Class<? extends IllegalStateException> type, Runnable check) {
         try {
             check.run();

@@ -126,15 +126,16 @@ final class RouteChecks {
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // If a reply bypasses this host, only warn if that may be intended. For example, the service may have no
-        // clients behind routers, or ECMP may have routed the reply through a peer node.
+        // A reply that bypasses this host is an error, or only a warning if the bypass may be intended. For example,
+        // the service may have no clients behind routers, or ECMP may have routed the reply through a peer node.
         boolean mayBeIntended = othersComeBack || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
     /**
-     * Whether the backend's reply returned through this host. A reply that arrived on a client-facing interface has
-     * already bypassed NAT, so it does not count, unless the backend is on that interface too.
+     * Whether the backend's reply returned through this host. A reply counts if it arrived on the interface that leads
+     * to the backend. Otherwise it counts only if it did not arrive on a client-facing interface. A reply that arrives
+     * from the clients' side has already bypassed NAT.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         return arrivedOn.contains(trial.via())

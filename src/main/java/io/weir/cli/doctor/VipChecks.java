@@ -43,7 +43,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** How many times to poll for an ARP reply. The polls last long enough for the kernel to repeat its request. */
+    /** How many times to poll for an ARP reply. Together, the polls outlast one ARP retransmission by the kernel. */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -59,7 +59,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                if (fifo().isEmpty()) { // if keepalived's notify FIFO is configured, a later check does this
+                if (fifo().isEmpty()) { // with keepalived's notify FIFO, systemd-networkd is checked later instead
                     NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);
                 }

@@ -47,7 +47,7 @@ public final class Terminal implements AutoCloseable {
 
     public record Size(int columns, int rows) {}
 
-    /** Opens the terminal; empty if input or output is not a terminal, or if it cannot position its cursor. */
+    /** Opens the terminal. Returns empty if stdin or stdout is not a terminal, or if TERM is unset or "dumb". */
     public static Optional<Terminal> open() {
         Console console = System.console();
         String kind = System.getenv("TERM");
@@ -57,7 +57,6 @@ public final class Terminal implements AutoCloseable {
         return stty(List.of("-g")).map(Terminal::new);
     }
 
-    /** Runs stty(1) and returns its output, or empty if it fails. */
     private static Optional<String> stty(List<String> words) {
         List<String> command = new ArrayList<>(List.of("stty"));
         command.addAll(words);
@@ -95,7 +94,7 @@ public final class Terminal implements AutoCloseable {
     /** Redraws the screen. The lines must fit the current window size. */
     public void draw(List<String> lines) {
         StringBuilder page = new StringBuilder(
-                TOP_LEFT); // erase a line before writing it: erasing afterwards would clip a full-width line
+                TOP_LEFT); // erase each line before writing it, or a full-width line would lose its last character
         for (int i = 0; i < lines.size(); i++) {
             page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }
@@ -103,7 +102,6 @@ public final class Terminal implements AutoCloseable {
         out.flush();
     }
 
-    /** Returns the next key press, or empty if there is none within the timeout. */
     public Optional<Integer> key(Duration timeout) throws InterruptedException {
         return Optional.ofNullable(keys.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
     }

@@ -76,8 +76,9 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's static addresses, which must not become VIPs: the {@code weir-vips} script would add them on
-     * the peer too. Omits keepalived's VIPs and this node's cluster address, because the script never adds those.
+     * Returns this host's static addresses. They must not become VIPs, because the {@code weir-vips} script would then
+     * add them on the peer too. The list omits keepalived's VIPs and this node's cluster address, which the script
+     * never adds.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());
@@ -88,7 +89,6 @@ public final class Switchover {
                 .toList();
     }
 
-    /** Creates the files for a host that joins a cluster, using the cluster's configuration and keys. */
     public SetupFiles filesForJoining(String configuration, String keys) {
         return files(configuration, true, Optional.of(keys), List.of());
     }

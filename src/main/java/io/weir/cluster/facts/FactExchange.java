@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class FactExchange {
 
-    /** After health sharing is turned back on, the time that peers get to answer pending sync requests. */
+    /** How long to wait for answers to pending sync requests after health sharing is turned back on. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -77,7 +77,7 @@ public final class FactExchange {
      * decisions of peers override it. Call this method before any other. The engine receives the restored state when
      * {@link #configured} is first called.
      *
-     * @param draining the peers whose connection counts a target drain was still waiting for before the restart
+     * @param draining the peers from which running drains still needed connection counts at the time of the restart
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -109,7 +109,7 @@ public final class FactExchange {
         peers.start(clock.now());
     }
 
-    /** Sends this node's decisions about targets to the peers, if they change state that the cluster shares. */
+    /** Sends this node's health, circuit and drain decisions to the peers, if they change the shared state. */
     public void decided(List<Decision> decisions, ClockReading clock) {
         Set<FactKey> keys = new TreeSet<>();
         Map<FactKey, SharedFact> standing = new TreeMap<>();
@@ -123,7 +123,7 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        learned(standing); // also pass the cluster's view of these targets to the engine; it may differ
+        learned(standing); // tell the engine the cluster's state, which may differ from the local decisions
     }
 
     /** Sends the operator's health overrides to the peers. An empty value removes a target's override. */
@@ -271,7 +271,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Resend this node's failed check results. Peers ignored them while health sharing seemed to be off.
+            // Resend this node's failed health checks. Peers ignored them until they learned that this node had turned
+            // health sharing back on.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -300,7 +301,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame; false if it is malformed. Ignores a sender that is not yet a member, as it will retry. */
+    /** Handles a frame. Returns false if it is malformed. Ignores nodes that have not joined yet; they will retry. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {

@@ -72,7 +72,7 @@ public final class OutgoingLink implements AutoCloseable {
                 .start(this::run);
     }
 
-    /** Queues a frame. Returns false, and drops the frame, if the queue is full or a persistent link is down. */
+    /** Queues a frame. Drops it and returns false if the queue is full, or if this link is persistent and down. */
     public boolean offer(byte[] frame) {
         if (frame.length > kind.frameBytes()) {
             throw new IllegalArgumentException(
@@ -86,7 +86,6 @@ public final class OutgoingLink implements AutoCloseable {
         return current.map(DialedConnection::session).map(Session::key);
     }
 
-    /** Returns the peer's identity if the current connection lacks forward secrecy, and empty otherwise. */
     Optional<Identity> withoutForwardSecrecy() {
         return current.map(DialedConnection::session)
                 .filter(Session::lacksForwardSecrecy)
@@ -172,7 +171,6 @@ public final class OutgoingLink implements AutoCloseable {
         return connected;
     }
 
-    /** Sends frames until the connection breaks or must be replaced. */
     private void pump(DialedConnection outgoing) throws IOException, InterruptedException {
         while (!closed && !reconnecting) {
             Optional<byte[]> frame = queue.take(ASK_MILLIS);
@@ -218,7 +216,7 @@ public final class OutgoingLink implements AutoCloseable {
     /** A queue of outgoing frames with a limit on their total size in bytes. */
     private static final class FrameQueue {
 
-        /** The estimated memory overhead per frame, in bytes. Counting it also limits the number of empty frames. */
+        /** The estimated overhead per frame, in bytes. Without it, empty frames would never fill the queue. */
         private static final int OVERHEAD = 32;
 
         private final int capacity;

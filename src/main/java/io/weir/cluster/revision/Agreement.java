@@ -63,7 +63,7 @@ public final class Agreement {
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
      * @param behind a description of the revisions that a starting node must still fetch
-     * @param hasFitPeer whether some peer can take over the VIPs, runs a revision, and has not refused any revision
+     * @param hasFitPeer whether some peer is able to take over the VIPs, is running a revision, and has refused none
      * @param isCatchingUp whether a peer has newer revisions. If so, alerts about an unconfirmed revision or a diverged
      *     history may be outdated
      */
@@ -353,7 +353,10 @@ public final class Agreement {
                 isCatchingUp());
     }
 
-    /** Whether peers have newer revisions. False if this node has refused a revision, as it may then never catch up. */
+    /**
+     * Whether this node is catching up with newer revisions of its peers. Always false if this node has refused a
+     * revision, because it may then never catch up.
+     */
     private boolean isCatchingUp() {
         int newest = replica.history().head().map(Header::number).orElse(0);
         return replica.refusal().isEmpty()

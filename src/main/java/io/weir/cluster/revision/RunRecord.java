@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * the revision
  * </pre>
  *
- * @param onDisk a persistent file with only the revision's header. Overwritten in place, as the disk may be full
+ * @param onDisk a persistent file with only the revision's header. It is overwritten in place, which works even if the
+ *     disk is full
  * @param runtimeCopy a file that has the whole revision but does not survive a reboot
  * @param isAdopted whether an earlier process left its BPF programs pinned. If not, {@code runtimeCopy} is stale
  */
@@ -122,7 +123,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         }
     }
 
-    /** Deletes a record file after a failed write, or the node would start with an older configuration revision. */
+    /** Deletes a record file after a failed write. A stale file would make the node start with an old revision. */
     private static void discard(Path file, IOException failed) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
         lineFile(file).remove();

@@ -77,7 +77,6 @@ final class EdnText implements Parseable {
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';
     }
 
-    /** Whether the current token is the first token on its line. */
     boolean beginsLine() {
         int before = tokenStart - 1;
         while (before >= 0 && (text.charAt(before) == ' ' || text.charAt(before) == '\t')) {

@@ -22,7 +22,7 @@ import java.util.SortedMap;
 /** Finds parts of a configuration that are valid alone but contradict each other, and reports their lines. */
 public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings findings) {
 
-    /** Adds all contradictions to {@code findings}. {@code proxies} has the valid proxies by position in the file. */
+    /** Adds all contradictions to {@code findings}. {@code proxies} has the valid proxies, keyed by list index. */
     public static void find(
             SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, ConfigFindings findings) {
         Contradictions contradictions = new Contradictions(List.copyOf(proxies.keySet()), lines, findings);

@@ -21,9 +21,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Warns about settings and file permissions that let others read or control a node. They may be intentional, so they
- * are not errors. Settings that are always unsafe are errors, and are checked elsewhere: in {@link
- * io.weir.config.RunConditions}, and in the code that reads key files.
+ * Warns about settings and file permissions that let other users read or control a node. These may be intentional, so
+ * they are only warnings. Settings that are always unsafe are reported as errors elsewhere: by
+ * {@link io.weir.config.RunConditions}, and by the code that reads key files.
  */
 public final class Exposures {
 

@@ -162,7 +162,6 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("string", "enum", words.get()));
     }
 
-    /** Accepts either a value of the given type or {@code :auto}, which is read as an empty Optional. */
     static <T> Kind<Optional<T>> orAuto(Kind<T> kind) {
         Keyword auto = new Keyword("auto");
         return of(
@@ -173,7 +172,6 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
-    /** Accepts either a value of the given type or nil, which is read as an empty Optional. */
     static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
         return of(
                 value -> value.edn() instanceof Edn.Nil
@@ -202,7 +200,6 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, writer, () -> JsonSchema.type("string"));
     }
 
-    /** Accepts a string and converts it with {@code parser}. The output uses the value's {@code toString}. */
     static <T> Kind<T> parsed(Function<String, T> parser, String allowed) {
         return parsed(parser, Object::toString, allowed);
     }
@@ -239,7 +236,6 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, Path::toString, text::schema);
     }
 
-    /** Accepts an absolute path. */
     static Kind<Path> wholePath(String allowed) {
         return path().checked(
                         (value, path) -> path.isAbsolute() && path.normalize().getNameCount() > 0

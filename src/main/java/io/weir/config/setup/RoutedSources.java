@@ -21,7 +21,7 @@ public final class RoutedSources {
     private final InterfacePlacement place;
     private final Network network;
 
-    /** @throws SetupException if the replies to a source network could not reach this host */
+    /** @throws SetupException if the targets' replies to the NAT source addresses could not reach this host */
     RoutedSources(SetupRequest request, InterfacePlacement place, Network network) {
         this.request = request;
         this.place = place;
@@ -126,7 +126,7 @@ public final class RoutedSources {
      * Checks a joining node's NAT source addresses against the settings of the node that invited it. Returns each
      * address with the prefix length of the {@code :source-networks} entry that contains it.
      *
-     * @throws SetupException unless the node gets an address of its own in each family that has a source network
+     * @throws SetupException unless the node has its own source address for each IP version with a source network
      */
     public static List<String> ofJoiningNode(Settings peer, List<IpAddress> own) {
         String again = ". The token is used up, so run 'weir cluster invite' again";

@@ -81,7 +81,6 @@ public final class FlowAbi {
         private FlowBucket() {}
     }
 
-    /** Packets and bytes of a flow, by direction. */
     public static final class FlowTotals {
         public static final Layout LAYOUT = Layout.of("flow_totals");
         public static final Field PACKETS = LAYOUT.field("packets");

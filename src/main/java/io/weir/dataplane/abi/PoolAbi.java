@@ -5,7 +5,6 @@ package io.weir.dataplane.abi;
 public final class PoolAbi {
     private PoolAbi() {}
 
-    /** A target's number of open connections, and its connection limit. */
     public static final class Load {
         public static final Layout LAYOUT = Layout.of("load");
         public static final Field ACTIVE = LAYOUT.field("active");

@@ -22,7 +22,6 @@ import java.util.stream.Collectors;
 /** Attaches programs to XDP, with pinned links. */
 record XdpHook(PinDirectory pins, BpfObjects objects) {
 
-    /** The mode of Weir's XDP program on an interface, if it has one. */
     static Optional<XdpMode> mode(PinDirectory pins, String name, int index) {
         Path pin = pins.link(new LinkName(LinkName.Hook.XDP, name));
         if (!Files.exists(pin)) {
@@ -56,9 +55,9 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
     }
 
     /**
-     * Attaches XDP to an interface. The kernel refuses to do so while a device above the interface, such as its bond,
-     * has an XDP program. So XDP is detached from those devices and then reattached. TC handles their packets in
-     * between.
+     * Attaches XDP to an interface. The kernel refuses this while an upper device, such as the interface's bond, has an
+     * XDP program. So this method detaches Weir's XDP program from the upper devices first, and reattaches it
+     * afterwards. In the meantime, Weir's TC program handles their packets.
      */
     void attach(HostLinks host, NetworkLink link, XdpMode mode) {
         Set<String> ours = interfaces();

@@ -42,14 +42,16 @@ public final class FlowCommands implements AutoCloseable {
         return new Batch<>(fill, results);
     }
 
-    /** Sends one command for each item in the list, and ignores the results. */
     public <T> void runAll(List<T> subjects, BiConsumer<T, byte[]> fill) {
         Batch<T> batch = batch(fill, (_, _) -> {});
         subjects.forEach(batch::add);
         batch.run();
     }
 
-    /** Has the data path delete the flows. A deletion from Java could race with a packet, and be counted twice. */
+    /**
+     * Asks the data path to delete the flows. If Java deleted a flow itself, a packet could end the same flow
+     * concurrently, and the flow's end would be counted twice.
+     */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             FlowCommandCodec.writeEnds(

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the half-open flows of each target. The count of active flows omits them, although they can last just as long.
- * For example, an unanswered UDP flow has the full UDP timeout. A connection that was established while the table was
- * full is stored as half open, but has the timeout of established flows.
+ * Counts the half-open flows of each target. These flows are not counted as active, but they can last as long as active
+ * flows. For example, an unanswered UDP flow has the full UDP timeout. Likewise, a connection established while the
+ * flow table was full is stored as half-open, but has the timeout of established flows.
  *
  * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which blocks the engine. So the
  * scan runs at most once a second, and less often for a large table. Not thread-safe.
@@ -27,10 +27,10 @@ public final class HalfOpenTargets {
     /** The minimum pause after a scan, as a multiple of the scan's duration. */
     private static final int PAUSE = 10;
 
-    /** How long after the last datagram of a {@code :per-datagram} flow a drain waits for the target's replies. */
+    /** How long a drain waits for replies on a {@code :per-datagram} flow, counted from the flow's last datagram. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
-    /** How long after a flow's last packet a drain waits for the target to acknowledge the flow's PROXY header. */
+    /** How long a drain waits for the ACK of a flow's PROXY header, counted from the flow's last packet. */
     private static final Duration HEADER_TIME = Duration.ofSeconds(30);
 
     private final BpfMap table;
@@ -61,8 +61,9 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target, from a flow table scan at most a second old. If
-     * a new scan is needed but must still wait (see {@link #PAUSE}), returns the target's total over all proxies.
+     * Returns the number of half-open flows from one proxy to a target. The number comes from a flow table scan at most
+     * a second old. If the last scan is older, and {@link #PAUSE} does not allow a new one yet, returns the target's
+     * total over all proxies instead.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
@@ -94,9 +95,9 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a drain can ignore a half-open flow that has not timed out yet. This is true for a {@code :per-datagram}
-     * flow whose replies are no longer expected. It is also true for an idle flow with an unacknowledged PROXY header,
-     * which would otherwise stay for hours. That can happen if this node loses the VIP during the handshake.
+     * Whether a drain can ignore a half-open flow that has not timed out yet. A drain ignores a {@code :per-datagram}
+     * flow once no more replies are expected. It also ignores an idle flow whose PROXY header was never acknowledged.
+     * Such a flow stays for hours, and can arise if this node loses the VIP during the handshake.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);

@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** A peer's new entry gets a change time this many jiffies ago, so that it is not replicated as a local change. */
+    /** A new entry from a peer is backdated by this many jiffies, so that it is not mistaken for a local change. */
     private static final int LONG_AGO = 1 << 24;
 
     @Override

@@ -19,7 +19,8 @@ import java.util.function.Predicate;
  * @param counts the number of connections that each peer still has to each drained target
  * @param connections the number of this node's connections to each newly drained target; filled in by the engine
  * @param draining the peers that a drain must wait for; empty if unchanged
- * @param unshared the kinds of state that are no longer shared. The peers' state of these kinds is discarded first
+ * @param unshared the kinds of state that are no longer shared. The engine discards the peers' state of these kinds
+ *     before it applies the rest of the update
  * @param names gives each node's display name
  */
 public record ClusterUpdate(

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  *
  * @param proxies the proxies' ids, by name
  * @param nextProxy the id for the next new proxy. Proxy ids are never reused
- * @param listenerPorts the ports that the BPF port map must flag as listener ports, including former ones
+ * @param listenerPorts the current and former listener ports, which must be flagged in the BPF port map
  */
 public record Ids(
         Targets targets,
@@ -82,8 +82,8 @@ public record Ids(
     static final long IN_USE = Long.MAX_VALUE;
 
     /**
-     * @param portBits the protocols that the target has ever served, as {@link PortBits}. The bits are never cleared,
-     *     because flows of a removed protocol may still exist
+     * @param portBits all protocols that the target has ever served, as {@link PortBits}. The bits are never cleared,
+     *     because flows may still exist after their protocol was removed from the configuration
      * @param idleSince when the target was removed from its last group, or {@link #IN_USE}
      */
     public record TargetId(int index, int portBits, long idleSince) {}

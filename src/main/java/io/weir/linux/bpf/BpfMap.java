@@ -38,7 +38,7 @@ public final class BpfMap implements AutoCloseable {
     private static final NativeFunction CREATE =
             NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
 
-    /** BPF_F_INNER_MAP and BPF_F_MMAPABLE. The second flag is set to make the values start at a page boundary. */
+    /** BPF_F_INNER_MAP and BPF_F_MMAPABLE. BPF_F_MMAPABLE is set to make the values start at a page boundary. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
     /** The batch size for reading a map. Batches read millions of entries a second; single lookups read 500,000. */
@@ -169,7 +169,6 @@ public final class BpfMap implements AutoCloseable {
         remove(word(key));
     }
 
-    /** Returns a 32-bit key or value on the heap. */
     public static MemorySegment word(int number) {
         return MemorySegment.ofArray(new int[] {number});
     }

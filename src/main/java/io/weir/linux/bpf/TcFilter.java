@@ -66,7 +66,6 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         return priorities(interfaceIndex, direction).findAny().isEmpty();
     }
 
-    /** Describes each filter that runs before this one. */
     public List<String> ahead() {
         return priorities(interfaceIndex, direction)
                 .filter(other -> other < priority)

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * lock when its process exits.
  *
  * <p>Earlier Weir versions take an exclusive lock on a world-readable legacy file. To keep those versions out, this
- * class also takes a shared lock on the legacy file. Only an exclusive lock could block the shared lock, and other
- * users lack the write access that an exclusive lock requires.
+ * class also takes a shared lock on the legacy file. Other users cannot block that shared lock: they would need an
+ * exclusive lock, which requires write access to the file.
  */
 public final class LockFile {
 
@@ -120,8 +120,9 @@ public final class LockFile {
 
     /**
      * Finds the process that holds a lock. A line of /proc/locks looks like {@code 1: POSIX ADVISORY WRITE 4711
-     * 00:1a:123 99 99}, and ends with the pid, device:inode, first byte and last byte. The device is not compared, so
-     * untrusted processes are ignored: they could lock a file with the same inode number on another file system.
+     * 00:1a:123 99 99}, and ends with the pid, device:inode, first byte and last byte. This method compares the inode
+     * number but not the device. An untrusted process could fake a match by locking a file on another file system, so
+     * untrusted processes are ignored.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

@@ -145,7 +145,6 @@ public final class Neighbours implements AutoCloseable {
         }
     }
 
-    /** Builds a struct ndmsg with the attributes that identify the entry. */
     private static NetlinkBody entry(int interfaceIndex, byte[] address, int state, int flags, int protocol) {
         return new NetlinkBody()
                 .numbers(Libc.family(address), interfaceIndex, state | flags << 16)

@@ -38,12 +38,14 @@ public record RateLimitedVeth(int first, int second) {
 
     private static final int MAX_MTU = 65_535;
 
-    /** Bytes that the TBF qdisc adds to each packet's size. This dwarfs real sizes, so TBF in effect counts packets. */
+    /**
+     * The number of bytes that the token bucket (TBF) qdisc adds to each packet's size. Real packet sizes are
+     * negligible in comparison, so the byte rate limit acts as a packet rate limit.
+     */
     private static final int OVERHEAD = 60_000;
 
     private static final int USUAL_PACKET = 1_500;
 
-    /** The pair with these names; empty unless both exist. */
     public static Optional<RateLimitedVeth> find(String first, String second) {
         int one = NetworkInterfaces.index(first).orElse(0);
         int other = NetworkInterfaces.index(second).orElse(0);
@@ -86,7 +88,6 @@ public record RateLimitedVeth(int first, int second) {
                 link(0).put(IFLA_IFNAME, first).put(IFLA_MTU, MAX_MTU).put(IFLA_LINKINFO, info));
     }
 
-    /** Removes a pair by the name of one of its interfaces. */
     public static void remove(String name) {
         if (NetworkInterfaces.index(name).isPresent()) {
             change("removing the interface " + name, RTM_DELLINK, link(0).put(IFLA_IFNAME, name));

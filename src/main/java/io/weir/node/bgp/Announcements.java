@@ -42,7 +42,7 @@ public final class Announcements {
     }
 
     /**
-     * Announces exactly these prefixes. They are added in this order, and later withdrawn in the reverse order. Routes
+     * Announces exactly these prefixes, adding them in list order. Withdraws all other prefixes, newest first. Routes
      * that another program has removed are added again.
      */
     void set(int table, List<Cidr> prefixes) {

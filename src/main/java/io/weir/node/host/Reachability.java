@@ -28,7 +28,8 @@ public final class Reachability {
 
     private static Optional<String> connect(InetSocketAddress to) {
         try (Socket socket = new Socket()) {
-            // Send an RST instead of the handshake's last ACK, because MySQL counts login-less connections as errors.
+            // Send an RST instead of the final handshake ACK, because MySQL counts connections without a login as
+            // errors.
             socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
             socket.setSoLinger(true, 0);
             socket.connect(to, TIMEOUT_MS);

@@ -47,7 +47,7 @@ final class ConnectionPages {
         this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(IDLE.toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @param whenIdle runs the eviction of a cached listing, after a delay equal to the idle timeout */
+    /** @param whenIdle an executor that delays each task by the idle timeout; used to evict cached listings */
     ConnectionPages(TrackedFlows flows, IndexLookup names, int readAhead, Executor whenIdle) {
         this.flows = flows;
         this.names = names;
@@ -56,7 +56,7 @@ final class ConnectionPages {
     }
 
     Page page(ConnectionFilter filter, Optional<Cursor> after, int limit) {
-        // Most callers want only the first page, so its scan buffers few keys. Scans for later pages read ahead.
+        // Most callers want only the first page, so buffer few keys for it. For later pages, buffer many keys.
         Listing listing = after.map(at -> take(filter, at).orElseGet(() -> new Listing(filter, after, readAhead)))
                 .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
         boolean kept = false;
@@ -128,7 +128,7 @@ final class ConnectionPages {
                 }
                 for (TrackedFlow tracked : flows.find(positions)) {
                     Optional<Entry> entry = visibleEntry(tracked);
-                    // Avoid ifPresent(): creating a capturing lambda is slow without the JVM's C2 JIT compiler.
+                    // ifPresent() would need a capturing lambda, which is slow if the JVM runs without its C2 compiler.
                     if (entry.isPresent()) {
                         found.add(entry.get());
                         sources.add(tracked.source());
@@ -148,7 +148,8 @@ final class ConnectionPages {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // Skip a flow that the scan returned twice. Use compareTo, as equals is slow without the C2 JIT.
+                // Skip a flow that the scan returned twice. compareTo() is used because equals() is slow if the JVM
+                // runs without its C2 compiler.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An empty update. Applying it still stores the active lists that the cluster's configuration lacks. */
+    /** An update without changes. Applying it still adds any missing active lists to the cluster's configuration. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
@@ -38,7 +38,8 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
      * @param text the text of the running configuration revision
      * @param directory the only directory from which files may be read
      * @param self the name of this node
-     * @throws ConfigException if a file is unreadable or invalid, unless another node has loaded a newer version
+     * @throws ConfigException if a file is unreadable or invalid. A bad file is ignored instead if another node has
+     *     loaded a newer version of it
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");

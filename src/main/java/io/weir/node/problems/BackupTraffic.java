@@ -72,8 +72,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, by proxy number. A VIP outside the local subnets cannot be matched to a
-     * VRRP instance, so it counts as this node's own if this node is master of any instance.
+     * Returns the VIPs that other nodes hold, by proxy number. For a VIP outside the local subnets, the VRRP instance
+     * is unknown. This node is assumed to hold such a VIP if it is the master of at least one instance.
      */
     private static Map<Integer, IpAddress> foreignVips(
             Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
@@ -95,9 +95,10 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, but whose traffic passed through this node since the last poll. Packets
-     * are counted per target, not per VIP, so a target that also serves one of this node's VIPs is ignored. So are the
-     * replies of a target on this host, because they pass through this node even if it is the backup.
+     * Returns the VIPs of other nodes whose traffic passed through this node since the last poll. Packets are counted
+     * per target, not per VIP. So the packets of a target are ignored if it also serves one of this node's VIPs.
+     * Replies from a target on this host are ignored too, because they pass through this node even when it is the
+     * backup.
      */
     private Set<IpAddress> busy(Map<Integer, IpAddress> foreign, IntPredicate isLocal) {
         Map<Place, Connections> connections = counts.connections();

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  * must answer ARP for an on-link VIP. A routed VIP needs no address, and a VRRP backup should not have the VIPs.
  * Whether an absent VIP is reported depends on the host's role:
  * <ul>
- * <li>VRRP master, or no failover peer: if the host had the VIP in this role, the VIP is lost and the node is not
- *     ready. Otherwise the VIP is reported as missing if it is on-link.
+ * <li>The host is VRRP master or has no failover peer: a VIP that it already held in this role is reported as lost,
+ *     which makes the node not ready. Any other absent VIP is reported as missing, if it is on-link.
  * <li>Unknown role: an on-link VIP is reported as missing if no other host answers for it.
  * <li>Any other role: nothing is reported, because the VIP belongs on another host.
  * </ul>
@@ -103,7 +103,7 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> toStore = new TreeMap<>(held);
-        // Save only on-link VIPs. Other VIPs may be routed to this host, and may be unassigned after a restart.
+        // Save only on-link VIPs. Any other VIP may be routed to this host, so its absence after a restart is no fault.
         toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
         stored.write(toStore);
         return outages;
@@ -123,7 +123,6 @@ public final class MissingVips {
                 && !settings.control().cluster().enabled();
     }
 
-    /** Maps each VIP to the first interface of its listener. */
     private static Map<IpAddress, String> vips(Snapshot snapshot) {
         Map<IpAddress, String> vips = new TreeMap<>();
         HostListeners.resolved(snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy))

@@ -18,7 +18,7 @@ public record VipOwnerRecord(LineFile file, boolean isResumed) {
 
     private static final String VERSION = "version 1";
 
-    /** @param masters for each VRRP instance in the master state, the time at which it became master and its name */
+    /** @param masters the VRRP instances in the master state, each written as "TIME_OF_BECOMING_MASTER NAME" */
     record Holding(String interfaceName, Set<String> masters) {}
 
     /** Reads the VIPs that this host had. Returns an empty map if the file is missing or damaged. */

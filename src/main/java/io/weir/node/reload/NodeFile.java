@@ -57,7 +57,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** @param copies given the node's bpffs pin path, returns the last saved copies of its allow and deny lists */
+    /** @param copies a function from the node's bpffs pin path to the last saved copies of its allow and deny lists */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

@@ -198,7 +198,7 @@ class AccessTest {
      * server must also check the client's address.
      */
     @Test
-    void without_a_key_other_hosts_are_refused_on_every_path() {
+    void without_an_api_key_all_requests_from_other_hosts_are_refused() {
         try (Rig rig = new Rig()) {
             rig.isOwn = _ -> false;
             for (String path : List.of("/", "/health", "/ready", "/api/v1/status", "/nothing")) {
@@ -346,7 +346,7 @@ class AccessTest {
     }
 
     @Test
-    void the_arguments_of_check_commands_are_hidden_from_a_read_only_key() throws IOException {
+    void a_read_only_key_cannot_see_the_arguments_of_external_health_check_commands() throws IOException {
         Path readOnly = file("read-only", "only-for-reading\n");
         String config = "{:proxies [] :settings {:commands {\"db\" [\"/bin/check\" \"-p\" \"s3cret\"]}}}";
         try (Rig rig =

@@ -183,7 +183,7 @@ class CliTest {
     }
 
     @Test
-    void the_check_command_reports_a_problem_that_prevents_startup_only_once_as_an_error() {
+    void the_check_command_reports_a_fatal_problem_as_an_error_and_not_also_as_a_warning() {
         services.missing = List.of("no address", "no route");
         services.stoppers = List.of("no address");
         assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);

@@ -82,7 +82,7 @@ class NodeCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void https_to_an_http_node_is_not_reported_as_a_certificate_error() {
+    void using_https_on_a_plain_http_port_is_not_reported_as_a_certificate_error() {
         assertThat(run("ready", "--url", rig.admin.url().replace("http:", "https:")))
                 .isEqualTo(ExitCode.UNREACHABLE);
         assertThat(err.toString())

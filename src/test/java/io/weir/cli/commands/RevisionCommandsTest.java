@@ -63,7 +63,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_file_without_a_complete_token_is_refused_without_printing_its_content() throws IOException {
+    void a_truncated_join_token_file_is_refused_and_its_content_is_not_printed() throws IOException {
         Path cut = Files.writeString(directory.resolve("token"), "6c1f".repeat(15));
         String file = cut.toString();
 
@@ -76,7 +76,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void apply_with_the_restore_option_does_not_check_which_revision_the_backup_was_made_from() throws IOException {
+    void restoring_a_backup_does_not_check_which_revision_the_backup_came_from() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -156,7 +156,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void target_remove_finds_a_target_without_a_port_by_its_address_with_or_without_the_suffix_any(String target) {
+    void a_target_without_a_port_can_be_removed_as_address_or_as_address_colon_any(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

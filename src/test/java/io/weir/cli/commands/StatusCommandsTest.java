@@ -30,7 +30,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_shows_each_targets_effective_weight_and_why_it_differs_from_the_configured_one() {
+    void status_shows_the_effective_weight_of_each_target_and_the_reason_for_that_weight() {
         count();
         rig.operations.health().force("web", FIRST, false);
         rig.operations.circuits().open(Optional.of("web"), Endpoint.parse("10.0.0.3:8080"));

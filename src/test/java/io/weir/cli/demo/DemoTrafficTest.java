@@ -50,7 +50,7 @@ class DemoTrafficTest {
         }
     }
 
-    /** Returns the client's error for a download that was altered in transit; empty if it detects none. */
+    /** Runs a download whose data is altered by {@code change}. Returns the error that the client reports, if any. */
     private static String download(java.util.function.UnaryOperator<byte[]> change) throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread answering = answer(server, out -> {

@@ -100,7 +100,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void doctor_on_a_vrrp_backup_reports_unreachable_backends_and_replies_routed_through_the_backup() throws Exception {
+    void on_a_vrrp_backup_doctor_reports_backends_that_are_unreachable_or_reply_through_this_host() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         assertThat(examine("udp", backup, "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.9.0.1"))
                 .containsExactly(

@@ -29,7 +29,7 @@ class ReplyRouteChecksTest {
         "192.0.2.254, 10.9.0.0/28, WARNING",
         "10.0.0.254, 192.0.2.80, PROBLEM"
     })
-    void doctor_checks_that_the_nat_source_prefix_is_exported_to_a_router_on_the_backend_side(
+    void doctor_checks_that_the_router_of_the_backends_gets_a_bgp_route_to_the_nat_source_addresses(
             String router, String exported, Finding.Level level) {
         BgpStatus status = new BgpStatus(
                         List.of(),

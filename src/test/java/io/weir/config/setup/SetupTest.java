@@ -170,7 +170,7 @@ class SetupTest {
     }
 
     @Test
-    void two_node_full_nat_with_ipv4_backends_uses_the_ipv4_VIP_as_source_even_for_ipv6_clients() throws IOException {
+    void two_node_full_nat_uses_the_ipv4_VIP_as_source_address_for_both_ipv4_and_ipv6_clients() throws IOException {
         Desired desired =
                 read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FirstHost()));
 
@@ -343,7 +343,7 @@ class SetupTest {
     }
 
     @Test
-    void a_VIP_that_the_host_already_has_is_added_at_boot_only_if_an_earlier_weir_setup_added_it() {
+    void an_existing_host_address_is_added_again_at_boot_only_if_weir_setup_had_created_it() {
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
@@ -406,7 +406,7 @@ class SetupTest {
     }
 
     @Test
-    void setup_reports_a_missing_or_unreachable_gateway_and_a_VIP_without_backends_of_its_ip_version() {
+    void setup_fails_without_a_usable_gateway_or_if_no_backend_has_the_ip_version_of_the_VIP() {
         assertThatThrownBy(() -> Setup.of(pair(List.of("192.0.2.10"), List.of()), new FirstHost()))
                 .isInstanceOf(SetupException.class)
                 .hasMessageContaining("10.0.0.1")

@@ -24,9 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests which targets a configuration change removes. A configuration is written as a list of proxies separated by ";
- * ". For example, "web 1 2 / 3" is the proxy "web" with the default targets 1 and 2, and a route to target 3. Each
- * number is the last octet of a target's address.
+ * Tests which targets a configuration change removes. A configuration is written as a list of proxies, separated by
+ * semicolons. For example, "web 1 2 / 3" is the proxy "web" with the default targets 1 and 2, and a route to target 3.
+ * Each number is the last octet of a target's address.
  */
 class ConfiguredTargetsTest {
 

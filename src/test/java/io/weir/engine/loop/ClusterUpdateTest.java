@@ -226,7 +226,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_node_with_its_circuit_breaker_disabled_ignores_a_trip_on_a_peer() {
+    void a_node_with_circuit_breakers_disabled_ignores_a_circuit_that_opened_on_a_peer() {
         rig.tell(circuit(new SharedFact.Circuit(1, true, false, "5 errors", at(1, PEER))));
 
         assertThat(circuit().state()).isEqualTo(CircuitStatus.State.CLOSED);

@@ -47,7 +47,7 @@ class ConvergenceTest {
     private static final List<String> INTERFACES = List.of("eth0", "eth1", "eth2");
 
     @Test
-    void after_random_changes_the_data_path_matches_the_configuration_and_never_had_a_wrong_target() {
+    void random_configuration_changes_reach_the_data_path_and_never_cause_a_wrong_target() {
         Seed.times(150, random -> settled(random, 60, false).assertAllIsAsWanted());
     }
 
@@ -190,7 +190,7 @@ class ConvergenceTest {
             rig.dataplane.unreadable = kind == 3 && failures.nextInt(3) == 0;
         }
 
-        /** Adds or replaces a proxy by applying the whole configuration. For a new proxy, may use AddProxy instead. */
+        /** Adds or replaces a proxy with an Apply event. For a new proxy, randomly sends an AddProxy event instead. */
         private void put(Proxy proxy, Random random) {
             Proxy before = wanted.put(proxy.name(), proxy);
             allowAll();
@@ -399,8 +399,8 @@ class ConvergenceTest {
 
         /**
          * Returns the listener's key without its protocol, so that TCP and UDP listeners on the same address and port
-         * share one set of allowed targets. The test needs this when a proxy changes its protocol: for a moment, the
-         * old listener may already use the proxy's new routes.
+         * share one set of allowed targets. This matters while a proxy changes its protocol. For a moment, the listener
+         * of the old protocol may then select targets from the proxy's new routes.
          */
         private static ServiceKey place(ServiceKey key) {
             return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);
