@@ -11,7 +11,7 @@
 enum first_insert {
 	FIRST_INSERTED = 0,
 	FIRST_NEEDS_PORT = NO_SLOT, /* the first NAT source port tried is not free; search for another */
-	FIRST_REFUSED = -2, /* not inserted, because the bucket is full or the client's port may be in the table */
+	FIRST_REFUSED = -2, /* not inserted: the bucket is full, or this client port may already have a flow */
 };
 
 /* Prefetches the bucket that the entry's key hashes to, and returns that bucket. */
@@ -25,9 +25,9 @@ static __always_inline struct flow_bucket *prefetch_home_bucket(const struct flo
 }
 
 /*
- * Prefetches the flow table bucket that insert_first() will write, to hide the cache miss. Does nothing in full NAT,
- * where reserve_first_port() prefetches the bucket together with the table of NAT source ports, so that the two cache
- * misses overlap.
+ * Prefetches the flow table bucket that insert_first() will write, to hide the cache miss. In full NAT, this is left to
+ * reserve_first_port(). That function also prefetches from the table of NAT source ports, so the two cache misses
+ * overlap.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {
@@ -57,7 +57,7 @@ __noinline int reserve_first_port(struct flow_entry *entry)
 	set = port_set_of(home);
 	if (!set)
 		return FIRST_REFUSED;
-	(void)READ_ONCE(set->slots[0].flow); /* prefetch both cache lines of the set */
+	(void)READ_ONCE(set->slots[0].flow); /* prefetch both cache lines of the port set */
 	(void)READ_ONCE(set->reservations);
 	prefetch_home_bucket(entry);
 	if (!is_unknown_client(entry))

@@ -141,8 +141,8 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 }
 
 /*
- * Parses the packet, and returns the first step of SNI routing to run. If that step needs the connection's state
- * (struct hello), this function also locks that state and looks it up.
+ * Parses the packet, and returns the first step of SNI routing to run. If the step needs the connection's struct hello,
+ * this function also takes its lock and looks it up.
  */
 __noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {

@@ -14,7 +14,7 @@
 
 #include "abi/config_maps.h"
 
-/* The counters and caches below are written by the data path. This first map counts packets by enum reason. */
+/* The number of packets for each enum reason. Writer of this and the following counters and caches: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
 	__uint(max_entries, REASON_COUNT);
@@ -126,9 +126,10 @@ struct {
 } persistence SEC(".maps");
 
 /*
- * The next two maps are caches. On a hash collision, the new element replaces the old one. first_choices remembers the
- * target chosen for a new client, until the client has a session persistence entry. saved_syns holds SYNs for a retry
- * on another target. Writer: data path.
+ * The next two maps are caches, in which a hash collision overwrites the older element. Writer: data path.
+ *
+ * - first_choices holds the target chosen for a new client, until the client has a session persistence entry.
+ * - saved_syns holds copies of clients' SYNs, so that a connection can be retried on another target.
  */
 #define FIRST_CHOICES 8192
 struct {

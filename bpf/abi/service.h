@@ -39,7 +39,7 @@ enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
 	SERVICE_HAS_VIP = 4,	/* the listener has a VIP, and so can continue connections that began on another node */
-	SERVICE_SAME_PORT = 8,	/* the listener has several ports; a target without a port uses the client's choice */
+	SERVICE_SAME_PORT = 8,	/* the listener has several ports; portless targets use the packet's destination port */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
 	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject, which rejects a client that sends no SNI name */
@@ -126,8 +126,8 @@ WEIR_ASSERT_SIZE(struct answer, 2176);
  * The bits of the port filter, a bitmap of the ports that Weir uses. Weir handles a packet only if it goes to a
  * listener's port or comes from a target's port. Other packets need no further map lookups.
  *
- * Each port has four bits. They start at bit 4 * (port % 16) of the word with the index port / 16. A target that is
- * configured without a port sets the bits of port 0.
+ * Each port has four bits. They start at bit 4 * (port % 16) of the word with the index port / 16. The bits of port 0
+ * stand for targets that are configured without a port.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

@@ -18,7 +18,7 @@ enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
 	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
-	CONFIRM_REPLY_TAKEN, /* replies would be ambiguous: this client port reaches the target via another VIP */
+	CONFIRM_REPLY_TAKEN, /* this client port reaches the same target via another VIP, so replies are ambiguous */
 	CONFIRM_TABLE_FULL,
 };
 
@@ -78,7 +78,7 @@ static __always_inline enum confirm_result conflict_with(const struct flow_bucke
 	return state == FLOW_ESTABLISHED ? CONFIRM_REPLY_TAKEN : CONFIRM_AFTER_CLEANUP;
 }
 
-/* Checks the record with this id against the entry, and updates *conflicts. */
+/* Checks whether the flow record with this id conflicts with the entry, and updates *conflicts. */
 __noinline int check_conflict(struct flow_entry *entry, __u32 id, struct conflicts *conflicts)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -174,8 +174,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 }
 
 /*
- * Marks the entry as a confirmed (established) flow. The entry is a copy of a half-open flow or of a replica of a
- * peer's flow. "word" holds the record's new first 8 bytes, from which the state and flags are taken.
+ * Updates "entry" to show that its flow is now confirmed (established). Until now, the flow was half open or a replica
+ * of a peer's flow. The new state and flags come from "word", the first 8 bytes of the updated flow record.
  */
 static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 {
@@ -186,9 +186,9 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * Confirmation resets the start time of a TCP flow, but must not do so for a UDP flow. Session persistence
-	 * binds a client to the target of its newest flow, and a reset would make this UDP flow look newer than flows
-	 * that began after it.
+	 * Reset the start time of a half-open TCP flow. A UDP flow keeps its start time, or it would look newer than
+	 * flows that began after it. That order matters because session persistence sends a client to the target of its
+	 * newest flow.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -239,9 +239,12 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Calls flow_confirm() for a packet, and counts the result. If the table is full, a half-open flow moves to FLOW_GUEST,
- * in which it stays unconfirmed and can be evicted. A replica of a peer's flow stays unchanged in that case. After
- * CONFIRM_REPLY_TAKEN the flow stays half open. A later packet can confirm it once the conflicting flow has ended.
+ * Calls flow_confirm() for a packet, and counts the result. Confirmation can fail in these ways:
+ *
+ * - CONFIRM_TABLE_FULL: a half-open flow moves to FLOW_GUEST, where it stays unconfirmed and can be evicted.
+ * - CONFIRM_REPLY_TAKEN: the flow stays half open. A later packet can confirm it once the conflicting flow has ended.
+ *
+ * A failure does not change a replica of a peer's flow.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {

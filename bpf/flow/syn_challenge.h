@@ -31,8 +31,8 @@ __noinline int challenge_number(struct flow_key *key)
 
 /*
  * Returns a pointer to the stamp that records when this client address last answered a SYN challenge. A stamp is
- * hash(address) + the number of a time period, where each period lasts PROOF_SECONDS. Also sets *present to the stamp
- * for the current period, which the caller stores if the client has answered correctly.
+ * hash(address) + time / PROOF_SECONDS. Also sets *present to the stamp for the current time. The caller stores that
+ * value if the client has answered correctly.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {
@@ -53,8 +53,8 @@ __noinline bool is_proven(struct flow_key *key)
 }
 
 /*
- * Whether a client's RST with this sequence number answers a challenge. If so, the client's address is recorded as
- * verified.
+ * Whether a client's RST has the sequence number expected in reply to Weir's SYN challenge. If so, the client's address
+ * is not forged, and is recorded as verified.
  */
 __noinline bool challenge_accept(struct flow_key *key, __u32 sequence)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Declares the functions whose implementation depends on the hook (XDP or TC). hook/xdp.h defines all of them for XDP
- * programs, which define HOOK_XDP in their first line. For TC programs, hook/tc.h defines the shared functions, and
- * each program defines those listed under "Program-specific functions" below.
+ * Declares the functions whose implementation depends on the hook (XDP or TC).
+ *
+ * - An XDP program defines HOOK_XDP in its first line, and gets all the functions from hook/xdp.h.
+ * - A TC program gets most of them from hook/tc.h. It defines those under "Program-specific functions" itself.
  */
 #ifndef WEIR_HOOK_HOOK_H
 #define WEIR_HOOK_HOOK_H
@@ -48,21 +49,21 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 
 /*
  * Adds "delta" to the checksum that the NIC computed over the whole packet (skb->csum with CHECKSUM_COMPLETE). Call
- * this function after a change that alters the sum of the packet's bytes. For example, a new IPv4 address needs no
- * call, because the matching update of the IPv4 header checksum keeps the sum the same.
+ * this function only after a change that alters the sum of the packet's bytes. Rewriting an IPv4 address does not alter
+ * the sum, because the update of the IPv4 header checksum cancels the change.
  */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
 /*
- * Inserts space for a tunnel's headers before the IP header. At XDP the caller must rewrite the Ethernet header.
- * Returns false if the packet must be dropped.
+ * Inserts space for a tunnel's headers before the IP header. In an XDP program, the caller must then write a new
+ * Ethernet header. Returns false if the packet must be dropped.
  */
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel);
 
 /*
- * Removes the IP header, with all its options or extension headers, and makes room for a header of the other family
- * plus extension_bytes. The caller must then write the new headers, and at XDP the Ethernet addresses too. Returns
- * false if the packet must be dropped.
+ * Removes the IP header, with all its options or extension headers. Makes room for a header of the other address
+ * family, plus extension_bytes. The caller must then write the new headers. In an XDP program, it must also write the
+ * Ethernet addresses. Returns false if the packet must be dropped.
  */
 static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
 						   __u32 extension_bytes);

@@ -21,8 +21,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of a client's first TCP window, in bytes. The client's first ACK may be lost, so any ACK whose
- * sequence number is within this window confirms the flow.
+ * The assumed size of a client's first TCP window, in bytes. The ACK that ends the handshake may be lost, so a later
+ * ACK also confirms the flow, if its sequence number is less than this far past the SYN.
  */
 #define FIRST_WINDOW 65536
 
@@ -44,9 +44,9 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Keep DSR flows out of lookups in the reply direction. To do so, set a NAT source address but leave the NAT
-	 * source port 0, which no real reply can match. Otherwise two flows from the same client port to the same
-	 * target, through different VIPs, would conflict.
+	 * A DSR flow must not be found by lookups in the reply direction. Otherwise two flows from the same client port
+	 * to the same target, through different VIPs, would conflict. So give the flow a NAT source address, but leave
+	 * its NAT source port 0, which no real reply can match.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

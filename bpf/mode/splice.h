@@ -76,8 +76,8 @@ static __always_inline __u32 sequence_add(__be32 *number, __u32 offset)
 }
 
 /*
- * Translates the sequence or acknowledgment number and the window of a TCP header, but not its options. A window that
- * is converted to another scale is rounded down, so that the sender cannot overrun the receiver's buffer.
+ * Translates the sequence or acknowledgment number and the window of a TCP header, but not its options. Conversion to
+ * another window scale rounds down, so that the sender cannot overrun the receiver's buffer.
  */
 static __always_inline __u32 splice_header(struct tcphdr *tcp, const struct rewrite *rewrite, bool forward)
 {
@@ -106,10 +106,7 @@ __noinline int splice_edge(hook_context *context, __u32 at, __u32 offset)
 	return edge ? sequence_add(edge, -offset) : 0;
 }
 
-/*
- * Translates the client's SACK blocks, which contain sequence numbers of the target's stream. Returns the checksum
- * delta.
- */
+/* Translates the client's SACK blocks to the target's real sequence numbers. Returns the checksum delta. */
 static __always_inline __u32 splice_blocks(hook_context *context, __u32 transport, __u32 offset)
 {
 	__u32 found = option_find(context, transport, OPTION_SACK), at = found >> 8, delta = 0;
@@ -141,8 +138,8 @@ __noinline int splice_packet(hook_context *context, struct packet *packet, struc
 }
 
 /*
- * Translates the sequence number in the TCP header that an ICMP error quotes, back to the number that the target sent.
- * The target ignores an error that quotes an unexpected number (RFC 5927 section 4.1). Returns the checksum delta.
+ * An ICMP error quotes a target's TCP header with its translated sequence number. This function restores the target's
+ * own number, or the target would ignore the error (RFC 5927 section 4.1). Returns the checksum delta.
  */
 static __always_inline __u32 splice_quote(hook_context *context, const struct quote *quote,
 					  const struct rewrite *rewrite)

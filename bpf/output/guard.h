@@ -37,9 +37,9 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Whether a packet has more VLAN tags than parse() reads, and those that it did read are all priority tags (VLAN 0,
- * IEEE 802.1p). The kernel strips any number of priority tags and accepts the packet. An attacker could thus use them
- * to get a loopback address past this program. No host sends such a packet by accident.
+ * Detects a packet that hides its IP header behind more priority tags (VLAN 0, IEEE 802.1p) than parse() reads. The
+ * kernel strips any number of priority tags and accepts the packet. An attacker could thus use them to get a loopback
+ * address past this program. No host sends such a packet by accident.
  */
 __noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {

@@ -78,9 +78,9 @@ static __always_inline bool ipv6_write(hook_context *context, const struct ip_fi
 }
 
 /*
- * Writes the IP header and the EtherType. Returns false if the packet must be dropped. The new header is added to
- * skb->csum (CHECKSUM_COMPLETE), but the bytes that it overwrites are not subtracted. The caller must therefore ensure
- * that skb->csum does not include those bytes.
+ * Writes the IP header and the EtherType. Returns false if the packet must be dropped. This function adds the new
+ * header to the NIC's checksum of the packet (skb->csum with CHECKSUM_COMPLETE). It does not subtract the overwritten
+ * bytes, so the caller must ensure that skb->csum no longer includes them.
  */
 static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
 				     const __be32 *from, const __be32 *to)

@@ -65,8 +65,11 @@ static __always_inline __u32 elided_groups(const __be16 *groups)
 /*
  * Appends one 16-bit group of an IPv6 address as text. The bit mask "elided" marks the groups that "::" replaces.
  *
- * A normal group writes a colon and its digits, but group 0 omits the colon. An elided group writes a colon only if it
- * is the first elided group or the last group of the address. So 1:0:0:0:0:0:0:2 is written as "1", ":" and ":2".
+ * - A normal group is written as a colon and its digits. The address's first group has no colon.
+ * - The first elided group is written as ":", and so is an elided group at the end of the address.
+ * - Other elided groups are omitted.
+ *
+ * So 1:0:0:0:0:0:0:2 is written as "1", ":" and ":2".
  */
 static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32 index, __u32 group, __u32 elided)
 {

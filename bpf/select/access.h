@@ -6,8 +6,8 @@
 #include "packet/packet.h"
 
 /*
- * Whether the listener's access list refuses the client. The client is also refused if the lookup finds nothing. That
- * happens only while the list is being removed, because every list has a catch-all prefix for each address family.
+ * Whether the listener's access list refuses the client. Every list has a catch-all prefix for each address family, so
+ * the lookup can fail only while the list is being removed. In that case the client is refused.
  */
 __noinline bool is_denied(struct packet *packet, struct service *service)
 {

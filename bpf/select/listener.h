@@ -50,8 +50,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet's destination may be a source address that full NAT uses towards targets. The filter behind
- * cannot_be_vip() contains these source addresses as well as the VIPs.
+ * Whether a packet may be a target's reply to one of the source addresses of full NAT. cannot_be_vip() can test this,
+ * because its filter contains those source addresses as well as the VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -107,12 +107,13 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 }
 
 /*
- * Whether a packet is addressed to this host. Normally its destination must be in the map own_addresses.
+ * Whether a packet is addressed to this host, that is, to an address in the map own_addresses.
  *
- * Exception: for a listener with :local-clients, a packet on lo is accepted without a lookup. Otherwise a local client
- * would be refused if it used a new VIP before user space had added the VIP to the map. Other listeners do not get this
- * exception, because other servers may listen on addresses that are merely routed to lo. Nor does it cover loopback
- * destinations, because targets may listen on loopback addresses that are not in the map.
+ * The lookup is skipped, and the result is true, if all of the following hold:
+ * - The packet is on lo. A local client may use a new VIP before user space has added the VIP to the map.
+ * - The listener has :local-clients. Other listeners must not capture traffic for servers that listen on addresses
+ *   that are merely routed to lo.
+ * - The destination is not a loopback address. Targets may listen on loopback addresses that are not in the map.
  *
  * This function is not inlined, so that its lookup key does not use the caller's stack space.
  */

@@ -2,8 +2,8 @@
 /*
  * With SNI routing, the data path answers a client's SYN before it knows the target. This file chooses the TCP options
  * of that SYN-ACK. The data path can translate between different window scales, but it cannot make up for a different
- * MSS or for missing SACK support. So each proxy learns its targets' MSS and whether they accept SACK, and remembers
- * both for one day. During that day it offers clients at most that MSS, and offers SACK only if the targets accept it.
+ * MSS or for missing SACK support. So each proxy learns its targets' MSS and SACK support from their SYN-ACKs, and
+ * remembers both for one day. It offers clients no more than the learned MSS, and no SACK if a target declined it.
  *
  * SACK must not be offered to a client if the target declines it. The target would send duplicate ACKs without SACK
  * blocks. The client would not treat them as a sign of loss, and would wait for its retransmission timeout each time.
@@ -37,9 +37,9 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Learns from the MSS in a target's SYN-ACK. Returns false and ignores the MSS unless it is below both the client's MSS
- * and the Ethernet default. Some targets merely echo the client's MSS. If an echoed value were recorded, one client
- * with a small MSS could lower the MSS for all other clients.
+ * Records the MSS from a target's SYN-ACK, if it is below both the client's MSS and the Ethernet default. Otherwise
+ * returns false. The first condition is needed because some targets merely echo the client's MSS. If an echoed value
+ * were recorded, one client with a small MSS could lower the MSS for all other clients.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -58,11 +58,11 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Records whether a target's SYN-ACK shows that the target declines SACK.
+ * Records that a target declines SACK, if its SYN-ACK shows this.
  *
- * Once a target has declined SACK, our SYNs stop offering SACK, so the target's SYN-ACKs cannot show whether it would
- * still decline. Window scaling then serves as a substitute signal, because Linux declines both options together while
- * it uses SYN cookies. If such a target declines window scaling, we assume that it still declines SACK.
+ * After a target has declined SACK, our SYNs no longer offer it, so later SYN-ACKs say nothing about SACK. Linux
+ * declines SACK and window scaling together while it uses SYN cookies. So as long as the target declines window
+ * scaling, we assume that it would still decline SACK.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 /*
- * Opens a listening socket and adds it to the epoll set. Its per-socket state (struct talk) has is_server set to false,
- * which is how the event loop tells it from an accepted connection.
+ * Opens a listening socket and adds it to the epoll set. The event loop recognizes a listening socket by the is_server
+ * field of its struct talk, which is true only for accepted connections.
  */
 static void listen_on(const char *port, int poll)
 {

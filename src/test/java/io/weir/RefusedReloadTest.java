@@ -129,7 +129,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void the_reload_success_metric_drops_to_0_for_an_invalid_file_but_not_for_an_invalid_api_request() {
+    void an_invalid_file_clears_the_reload_success_metric_but_an_invalid_api_request_does_not() {
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
 
         assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);

@@ -18,8 +18,8 @@ final class Handshakes implements Part {
     private static final int SINGLE_FLOWS = 200;
 
     /**
-     * This benchmark runs this many times the usual number of rounds. With many short rounds, noise on the machine
-     * affects all measured configurations more equally than with a few long rounds.
+     * Multiplies the usual number of rounds. Many short rounds spread the machine's noise more evenly over the compared
+     * configurations than a few long rounds do.
      */
     private static final int ROUNDS_FACTOR = 3;
 
@@ -50,7 +50,7 @@ final class Handshakes implements Part {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
             int singles = rounds * SINGLE_FLOWS;
             for (Addresses net : families) {
-                // Start the batches at flow number "singles". The lower numbers are for handshakes timed one by one.
+                // The first "singles" flow numbers are reserved for handshakes that are timed one by one.
                 driver.goOnFrom(singles);
                 Row row = inTurns(
                         "in batches, v" + net.family(),
@@ -96,7 +96,7 @@ final class Handshakes implements Part {
         nodes.keySet().forEach(column -> values.put(column, new Samples(new double[rounds])));
         List<String> columns = List.copyOf(values.keySet());
         for (int round = 0; round < rounds; round++) {
-            // Reverse the order in every other round, because each measurement affects the CPU caches for the next.
+            // Measure the nodes in reverse order in odd rounds, because one measurement affects the next one's caches.
             for (String column : round % 2 == 0 ? columns : columns.reversed()) {
                 values.get(column).values()[round] = turn.on(nodes.get(column), round);
             }

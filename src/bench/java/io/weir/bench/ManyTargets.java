@@ -29,8 +29,8 @@ final class ManyTargets implements ControlBenchmark {
     private static final String RESIDENT = "resident";
 
     /**
-     * The goal, in MB, for the resident memory of a node with {@link #FEW} targets. It was set by measuring a node of
-     * that size with a fixed heap of 128 MB.
+     * The memory goal (resident MB) for a node with {@link #FEW} targets. The value is based on a measurement of such a
+     * node with a fixed heap of 128 MB.
      */
     private static final int FEW_MEGABYTES = 144;
 

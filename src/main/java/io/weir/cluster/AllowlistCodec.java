@@ -15,7 +15,7 @@ final class AllowlistCodec implements MessageCodec {
 
     private final Consumer<Sighting> sightings;
 
-    /** @param sightings is called whenever this node sends a member's status (such as alive or suspect) to peers */
+    /** @param sightings receives each membership status (such as alive or suspect) that this node sends to peers */
     AllowlistCodec(Consumer<Sighting> sightings) {
         this.sightings = sightings;
     }

@@ -126,7 +126,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** Sets the supplier of this node's failover readiness, which each handshake sends to the peer. Must not block. */
+    /** Sets a non-blocking supplier of this node's failover readiness, which is sent to peers in each handshake. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -191,7 +191,7 @@ public final class Membership implements AutoCloseable {
         swim.gossip(content);
     }
 
-    /** Subscribes to received gossip. A queue keeps subscribers from blocking the thread that also answers pings. */
+    /** Subscribes to received gossip. Messages are queued, so that a slow subscriber cannot delay ping replies. */
     public Subscription<byte[]> subscribeToGossip(int capacity) {
         return gossips.subscribe(capacity);
     }
@@ -203,7 +203,7 @@ public final class Membership implements AutoCloseable {
                 .orElse(false);
     }
 
-    /** Sets the handler of the target state that peers send. It must throw IllegalArgumentException if malformed. */
+    /** Sets the handler for peers' target states. It must throw IllegalArgumentException for a malformed frame. */
     public void onFacts(BiConsumer<NodeId, byte[]> consumer) {
         facts = consumer;
     }
@@ -267,7 +267,7 @@ public final class Membership implements AutoCloseable {
         return search.next(present().size() > 1, links);
     }
 
-    /** Describes why no seed answers, once this node has had no peers for {@code :push-pull-interval-ms}. */
+    /** Explains why no seed node answers. Empty until this node has been alone for {@code :push-pull-interval-ms}. */
     public Optional<String> alone() {
         return search.alone(links);
     }

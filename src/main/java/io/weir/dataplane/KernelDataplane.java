@@ -153,7 +153,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Waits until the kernel has verified the programs that every host needs.
+     * Waits until the kernel has verified the BPF programs, except those that are loaded on demand.
      *
      * @throws DataplaneException if the kernel refuses a program
      */
@@ -244,7 +244,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** Stores the MACs of the remote servers of each DSR VIP that also has a server on this host. Thread-safe. */
+    /** Stores each DSR VIP's remote server MACs. Only VIPs that also have a local server need them. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }

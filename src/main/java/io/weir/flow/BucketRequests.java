@@ -16,12 +16,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The hash buckets with flows that both this node and the peer forward. The retry waits a little over 2 s, because
-     * a node gives up its copy of a doubly forwarded flow after 2 s without packets.
+     * The hash buckets with flows that both this node and the peer forward. A node gives up such a flow after 2 s
+     * without packets, so these buckets are requested again a little later than that.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The local buckets of the {@link #contested} flows. Bucket numbers differ, as each node has its own hash key. */
+    /** The {@link #contested} flows' buckets in this node's own table, which is hashed with a different key. */
     private BitSet contestedHere = new BitSet();
 
     /**
@@ -121,7 +121,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** Returns and clears the local hash buckets of flows that the peer also forwards; empty until the retry is due. */
+    /** Returns and clears {@link #contestedHere} once its retry is due. Until then, returns an empty set. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

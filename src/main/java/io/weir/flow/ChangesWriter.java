@@ -17,12 +17,12 @@ import java.util.function.Consumer;
  * <pre>
  * listeners (2), then each: flags (1; 1 = UDP, 2 = IPv6), address (4 or 16), port (2), proxy name length (1), name
  * targets (2), then each: flags (1; 2 = IPv6), address (4 or 16), port (2), zone name length (1), name
- * flows (2), then each: flags (1; 1 = closed, 2 = spliced, 4 = translated, 8 = direct return, 16 = tunnel,
- *         32 = with close flags),
- *         listener (2), target (2), client's address (4 or 16), port (2),
- *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1); if translated,
- *         the source address (4 or 16, in the target's family) and port (2); through a tunnel, the port of GUE or
- *         0 (2); with close flags, the bits of {@link CloseFlags}, not all zero (1)
+ * flows (2), then each: flags (1; 1 = closed, 8 = direct return, others below), listener (2), target (2),
+ *         client address (4 or 16), client port (2), age in ms (4), idle time in ms (4), and then
+ *     with flag 2 (SYN-proxied):  TCP sequence offset (4), window scales (1)
+ *     with flag 4 (source NAT):   source address (4 or 16, in the target's family), source port (2)
+ *     with flag 16 (tunnel):      GUE port, or 0 without GUE (2)
+ *     with flag 32:               the bits of {@link CloseFlags}, not all zero (1)
  * </pre>
  */
 final class ChangesWriter {

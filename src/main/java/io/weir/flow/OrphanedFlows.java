@@ -14,7 +14,8 @@ import java.util.function.Predicate;
 /**
  * Decides which node takes over (claims) each flow of an absent node, called the owner. The remaining nodes divide the
  * flows by rendezvous hashing. A dead owner's flows are claimed at once. If the owner shut down cleanly, or was missing
- * when this process started, it may still forward or return. The claim then waits for {@link Replication#ABSENCE}.
+ * when this process started, the claim waits for {@link Replication#ABSENCE}, because the owner may still be forwarding
+ * or may return.
  *
  * <p>Later, every node claims all flows that are still left. That way, no flow is lost even if the nodes had different
  * views of the cluster.
@@ -68,7 +69,7 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                claim(other, survivors); // the dead node was to take some flows of "other"; divide them again
+                claim(other, survivors); // the dead node's share of this absent node's flows must be divided again
             }
         });
     }
@@ -132,7 +133,7 @@ final class OrphanedFlows {
      * messages are needed (rendezvous hashing, Thaler and Ravishankar 1998). This node is always a candidate.
      */
     private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
-        // Every node must get the same hash, so it omits the secret key and the target, which may differ by node.
+        // All nodes must compute the same hash. So omit the secret key and the target, which can differ between nodes.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
         return heirs.stream().noneMatch(other -> {

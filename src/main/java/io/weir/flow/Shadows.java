@@ -14,15 +14,15 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Stores replicas of a peer's flows. A stored flow may have the same addresses and ports as an incoming flow. If
-     * their targets or TCP sequence offsets differ, they are different connections, and the newer one is kept.
+     * Stores replicas of a peer's flows. If a stored flow has the same addresses and ports as an incoming flow, but
+     * another target or TCP sequence offset, they are different connections, and the newer one is kept.
      *
-     * <p>Otherwise they are the same connection. A stored replica is then replaced, even if it came from another peer.
-     * A flow that this node forwards itself is kept if its last packet is under two seconds old, or is newer than the
-     * peer's last packet. In all other cases, this node's flow becomes a replica of the peer's flow.
-     *
-     * <p>This node also keeps its flow if the peer has missed the close and still reports the connection as open. This
-     * applies to a closing full NAT flow, and to a DSR flow that the client has closed.
+     * <p>If they are the same connection, the incoming flow replaces a stored replica, even one from another peer. It
+     * also turns a flow that this node forwards itself into a replica, unless one of these conditions holds:
+     * <ul>
+     * <li>This node's last packet is under two seconds old, or is newer than the peer's last packet.
+     * <li>The peer reports the flow as open, but here it is closing (full NAT) or the client has closed it (DSR).
+     * </ul>
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
@@ -36,8 +36,8 @@ public interface Shadows {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Removes the replicas of the peer {@code owner} that match {@code gone}, and returns their number. This scans the
-     * whole table. The predicate may call {@link #handOver} during the scan, but only for replicas that it has seen.
+     * Scans the whole table, removes the {@code owner} peer's replicas that match {@code gone}, and returns their
+     * number. The predicate may call {@link #handOver}, but only for replicas that the scan has already visited.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 
@@ -51,12 +51,12 @@ public interface Shadows {
     /** Removes all replicated flows of a peer that will not return, and returns their number. */
     long forget(NodeId owner);
 
-    /** Returns all peers that have replicated flows here, including flows stored before this process started. */
+    /** Returns the peers whose flows this table holds, even if an earlier process stored those flows. */
     Set<NodeId> owners();
 
     /**
-     * Returns the peer's flow table id, as recorded by {@link #noteTable}. The id identifies the table that the
-     * replicas came from, and survives a restart. Returns empty if no id was recorded.
+     * Returns the id of the peer's flow table, from which the replicas came. The id is stored by {@link #noteTable},
+     * and survives a restart. Returns empty if no id was stored.
      */
     OptionalLong table(NodeId owner);
 

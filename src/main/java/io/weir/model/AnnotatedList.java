@@ -40,8 +40,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns a list of the elements that carries {@code note} as an extra value. {@code none} is the note's default
-     * value, and also serves as its key. An existing note with the same key is replaced, and other notes are kept.
+     * Returns a list of the elements with the extra value {@code note} attached. Notes are keyed by their default
+     * value, which is passed as {@code none}. An existing note with that key is replaced, and other notes are kept.
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);

@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param idle the time since the last packet, in whole seconds
  * @param age the time since the connection was established
  * @param totals the packet and byte counts; zero unless statistics are enabled
- * @param splice the TCP translation, present if the data path read the TLS ClientHello for SNI routing
+ * @param splice how TCP sequence numbers and windows are translated; present if Weir proxied the handshake for SNI
  * @param sniRoute the name of the matching SNI route, such as {@code *.example.com}; empty if none matched, the
  *     connection began on another node, or the route was removed
  */
@@ -70,8 +70,8 @@ public record Flow(
 
     /**
      * The TCP translation for a connection that is routed by SNI. To read the TLS ClientHello, the data path completes
-     * the client's handshake itself, and then joins (splices) it to a second handshake with the target. These values
-     * never change during a connection, so different values on the same ports indicate a new connection.
+     * the client's handshake itself, and then joins (splices) it to a second handshake with the target. Offset and
+     * scales are fixed for a connection, so they distinguish connections that reuse the same ports.
      *
      * @param offset the difference between the sequence numbers that the target sends and those that the client sees,
      *     modulo 2^32

@@ -168,8 +168,8 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. {@link ProxyOption#CROSS_FAMILY} decides if it is set.
-     * Otherwise translation is on if a VIP has no default target of its own family. Host names count as both families.
+     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is unset, translation is
+     * on when the default group has no target in some VIP's address family. A host name counts as both families.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT

@@ -41,8 +41,8 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before returns a proxy's last valid configuration. Unchanged parts of the proxy are then checked only for
-     *     conflicts with other proxies
+     * @param before returns a proxy's last valid configuration. Parts that still equal that configuration are checked
+     *     only for conflicts with other proxies
      */
     public static void check(
             List<Proxy> proxies,
@@ -237,7 +237,7 @@ public final class Rules {
                         || endpoint.address().family() == clients);
     }
 
-    /** Detects mistyped percentages: returns the sum of the weights if the group is small and the sum is not 100. */
+    /** In a small group, weights are percentages. Returns their sum if it is not 100; otherwise empty. */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;
@@ -253,7 +253,7 @@ public final class Rules {
         }
     }
 
-    /** Reports targets that have no port for their health check. Only a multi-port proxy allows portless targets. */
+    /** Reports targets whose health check has no port. This can happen only in a proxy with several ports. */
     private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;

@@ -32,8 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld whether the result still stands. A node that stops checking a target withdraws its "unhealthy"
-     *     result. Any other node whose own check fails then reports the target as unhealthy again.
+     * @param upheld false if the node has withdrawn its "unhealthy" result, because it no longer checks the target. If
+     *     another node's check still fails, that node then reports the target as unhealthy.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
@@ -94,8 +94,8 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A target's drain state, as nodes exchange it. An undo cancels only the drains that the undoing node has seen. A
-     * later drain that another node has started in the meantime stays in force.
+     * A target's drain state, as nodes exchange it. When a node cancels (undoes) a drain, this affects only the drains
+     * that the node already knows of. A newer drain that another node has started stays in force.
      *
      * @param began the start time of the latest known drain, by the clock of the node that started it
      * @param timeout the timeout of that drain

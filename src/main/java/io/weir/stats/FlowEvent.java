@@ -59,8 +59,8 @@ public sealed interface FlowEvent {
     }
 
     /**
-     * The connection ended. The event occurs when the data path removes the flow's entry, normally one timeout after
-     * its last packet.
+     * The connection ended. The event occurs when the data path removes the flow's entry, normally when the entry times
+     * out after the last packet.
      *
      * @param duration the time from establishment to the last packet, with the precision of the kernel's clock (1 to 10
      *     ms)

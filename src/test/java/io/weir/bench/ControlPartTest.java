@@ -32,7 +32,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_comparison_with_an_unreleased_commit_reports_a_ratio_but_has_no_pass_threshold() throws Exception {
+    void a_comparison_with_an_unreleased_commit_reports_the_time_ratio_but_sets_no_goal() throws Exception {
         Row row = against(REVISION, 1, 1, 4);
 
         assertThat(row.note()).isEqualTo("ratio 0.25, 0.25 to 0.25");
@@ -40,7 +40,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failure_of_the_compared_version_fails_the_benchmark_only_if_that_version_is_a_release() throws Exception {
+    void a_failing_baseline_fails_the_benchmark_only_if_the_baseline_is_a_release() throws Exception {
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

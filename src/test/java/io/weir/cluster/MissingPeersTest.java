@@ -36,7 +36,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_new_seed_list_replaces_the_old_list_and_the_nodes_own_address_is_skipped() {
+    void a_new_seed_list_replaces_the_old_one_and_the_node_never_contacts_itself() {
         missing.seeds(List.of(address(1), address(3), address(4)));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
     }
@@ -60,7 +60,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_seed_that_the_operator_told_the_node_to_forget_is_still_contacted_but_not_reported_as_missing() {
+    void a_forgotten_seed_address_is_still_contacted_but_is_not_reported_as_missing() {
         missing.met(address(9));
 
         missing.forget(Set.of(address(3), address(9))::contains);

@@ -169,7 +169,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_target_that_a_peer_reports_down_stays_down_until_a_local_check_passes_or_the_peer_dies() {
+    void a_peers_failure_report_applies_until_a_local_check_passes_or_the_peer_dies() {
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
         healthIs(0, Status.UNHEALTHY, "connection refused");

@@ -30,7 +30,7 @@ class ShortFormsTest {
     }
 
     @Test
-    void a_listener_with_interfaces_but_no_address_is_not_limited_to_local_addresses() {
+    void a_listener_with_interfaces_but_no_address_accepts_any_destination_address() {
         assertThat(proxy(":listen {:interfaces [\"eth0\"] :port 80} :default-target \"10.0.0.1:80\"")
                         .listen()
                         .isLocal())

@@ -66,7 +66,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void sni_routes_are_read_back_by_the_next_process_until_they_are_removed() throws Exception {
+    void sni_routes_survive_a_restart_and_can_then_be_removed() throws Exception {
         Image.SniKey wildcard = new Image.SniKey(4, "*.example.com");
         Image.SniKey longest = new Image.SniKey(5, "abc.".repeat(63) + "d");
         Map<Image.SniKey, Image.Route> routes =
@@ -104,7 +104,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void counters_of_removed_targets_are_deleted_after_256_removals_or_when_the_index_is_reused() throws Exception {
+    void a_removed_targets_counters_are_deleted_after_256_target_removals_or_on_reuse_of_its_index() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -129,7 +129,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         });
     }
 
-    /** Counts one connection from a proxy to a target on the first CPU. */
+    /** Writes a count of one connection for this proxy and target into the first CPU's counters. */
     private void count(int proxy, int target) {
         try (BpfMap connections = BpfMap.open(pins.resolve(AbiCheck.hash()).resolve(MapShape.CONNECTIONS));
                 Arena arena = Arena.ofConfined()) {
@@ -160,7 +160,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void a_host_address_stays_in_the_target_firewall_until_its_last_target_is_removed() throws Exception {
+    void the_firewall_protects_an_ip_address_until_the_last_target_with_that_address_is_removed() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

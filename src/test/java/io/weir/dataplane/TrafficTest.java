@@ -171,7 +171,7 @@ class TrafficTest {
         try (ServerSocket server = lab.listen("10.0.2.2");
                 EventSource events = dataplane.events()) {
             Thread reader = Thread.ofPlatform().daemon().start(() -> events.await(Integer.MAX_VALUE));
-            TrafficLab.await(() -> isInNativeCallOrHasEnded(reader)); // a flow of an earlier test can wake it too
+            TrafficLab.await(() -> isInNativeCallOrHasEnded(reader)); // an earlier test's flow may end the wait early
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
                 conversation.exchange(1);
                 assertThat(reader.join(DEADLINE)).isTrue();

@@ -21,7 +21,7 @@ class FlowFrameTest {
 
     /**
      * A recorded replication frame of version 3. It holds a header, the listeners, the targets and two flows. The first
-     * flow is open and has TCP sequence offsets (it is spliced). The second flow is closed and has none.
+     * flow is open and SYN-proxied (spliced), so it has a TCP sequence offset. The second is an ordinary closed flow.
      */
     private static final String VERSION_3 = "0303" + "00000007" + "00000003" + "0001e240"
             + "000100c000025001bb03776562"

@@ -27,7 +27,7 @@ class VipMovesTest {
     }
 
     @Test
-    void after_a_delay_a_new_vrrp_master_takes_over_open_connections_but_not_reset_connections() {
+    void a_new_vrrp_master_takes_over_connections_after_a_delay_and_skips_those_that_were_reset() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
         master.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
         hasAddresses(backup, VIP);

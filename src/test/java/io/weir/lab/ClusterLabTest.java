@@ -257,7 +257,7 @@ class ClusterLabTest {
     @Test
     @Order(4)
     @Tag("slow")
-    void a_peer_discards_its_replicas_when_their_owner_restarts_with_connection_sync_disabled() throws Exception {
+    void a_node_discards_a_peers_replicated_flows_if_the_peer_restarts_with_connection_sync_off() throws Exception {
         String keeping = config(1).replace(":on-stop :detach", ":on-stop :keep");
         assertThat(new Weir(node(1), "lb-1").reload(keeping).status()).isZero();
         try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
@@ -283,7 +283,7 @@ class ClusterLabTest {
 
     @Test
     @Order(5)
-    void a_replicated_connection_is_taken_over_by_the_peer_when_its_host_dies() throws Exception {
+    void a_node_takes_over_a_replicated_connection_when_the_owning_host_dies() throws Exception {
         try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
             assertThat(conversation.ask()).isEqualTo("web1");
             Await.until("the other holds it ready", () -> shadows(2) == 1);
@@ -316,7 +316,7 @@ class ClusterLabTest {
     @Test
     @Order(6)
     @Tag("slow")
-    void a_peer_takes_over_connections_even_if_its_weir_process_was_down_when_their_node_died() throws Exception {
+    void a_restarted_node_takes_over_the_connections_of_a_peer_that_died_in_the_meantime() throws Exception {
         node(1).run("ip link set eth0 up");
         startAgain(1);
         try (Conversation talking = Conversation.tcp(client, VIP, 80);

@@ -82,7 +82,7 @@ abstract class DirectReturnChoiceCases {
     }
 
     @Test
-    void direct_server_return_counts_open_connections_for_least_connections_and_for_draining() throws IOException {
+    void draining_and_the_least_connections_algorithm_see_open_connections_in_direct_return() throws IOException {
         configure("192.0.2.21", "192.0.2.11", ":load-balancing {:algorithm :least-connections }");
         List<Conversation> held = open(office.far, IN_RANGE, 20);
         assertThat(servers(open(office.client, IN_RANGE, 15))).containsOnly("near");

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests the state of targets after a node's start, and that the state survives a restart. Also tests the data path
- * while no Weir process is running. Each test continues where the previous one has ended.
+ * Tests that a node determines its targets' state at startup, and keeps that state across a restart. Also tests the
+ * data path while no Weir process is running. Each test continues where the previous one has ended.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -37,7 +37,7 @@ class RestartTest {
     private static Console console;
     private static Program node;
 
-    /** Server 2 refuses connections, server 5 has no route, and server 6 has no link. */
+    /** Builds a lab in which server 2 refuses connections, server 5 has no route, and server 6's link is down. */
     @BeforeAll
     static void build() {
         control = ControlSite.with(6);
@@ -129,7 +129,7 @@ class RestartTest {
         node.await(line -> line.contains(" ready: "));
     }
 
-    /** Returns the configuration. Its IPv6 and loopback proxies make Weir change sysctls that detach must restore. */
+    /** Returns the configuration. It has IPv6 and loopback proxies, to test that detach restores their sysctls. */
     private static String config(String mode) {
         String targets = control.targets(20, 20, 20, 20, 10, 10);
         return control.config(targets, ":when-no-target :reject", CHECKS + " :xdp-mode :" + mode)

@@ -83,7 +83,7 @@ abstract class TraceCases {
 
     @Test
     @Order(22)
-    void only_one_trace_runs_at_a_time_and_it_is_rate_limited_and_ends_when_its_command_is_killed() {
+    void a_trace_is_exclusive_and_rate_limited_and_stops_when_the_command_is_killed() {
         weir.awaitNoTrace();
         Program first = weir.start(List.of(), "trace", "--client", STRANGER);
         first.await(line -> line.contains("tracing"));

@@ -258,8 +258,8 @@ final class ForwardRows {
 
     /**
      * Returns a test case in which the data path must pass the packets of both directions to the kernel's stack.
-     * Replies must not be translated at ingress: their source would become the VIP, and the kernel drops incoming
-     * packets that have a local address as their source.
+     * Replies must be passed untranslated. A translated reply would have the VIP as its source, and the kernel drops
+     * incoming packets from a local address.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

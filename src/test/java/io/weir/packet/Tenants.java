@@ -66,8 +66,8 @@ final class Tenants {
     }
 
     /**
-     * Returns two versions of a test case: the one that {@link #row} creates, and one in which the target's packets are
-     * handled at TC egress. Both expect the data path to count the reason codes in {@code others}.
+     * Returns two test cases that are built by {@link #row}. In the second one, the target's packets are handled at TC
+     * egress. Both cases expect the data path to count the reason codes in {@code others}.
      */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return List.of(

@@ -171,9 +171,12 @@ class CircuitTest {
     }
 
     /**
-     * Returns a circuit at time 0, in the state that has this name in the transition table. SETTLED and WAITED have
-     * been half-open for 100 seconds. In SETTLED, all 3 trial connections have succeeded. In WAITED, they have started
-     * but have no result yet. The default case has also been half-open for 100 seconds, but without connections.
+     * Returns a circuit breaker in the named state, as of time 0. The following have been half-open for 100 seconds:
+     * <ul>
+     * <li>SETTLED: all 3 trial connections have succeeded.
+     * <li>WAITED: the trial connections have started, but have no result yet.
+     * <li>Any name without its own case: no trial connection has started.
+     * </ul>
      */
     private static Circuit state(String name) {
         long longAgo = -100_000;

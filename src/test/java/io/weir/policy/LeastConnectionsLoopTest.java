@@ -82,7 +82,7 @@ class LeastConnectionsLoopTest {
     }
 
     @Test
-    void a_target_whose_connections_last_eight_times_longer_has_only_twice_as_many_open_connections() {
+    void a_target_with_eight_times_the_connection_lifetime_ends_up_with_twice_the_open_connections() {
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

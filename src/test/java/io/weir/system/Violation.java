@@ -14,7 +14,7 @@ final class Violation extends RuntimeException {
     private static final Duration POLL = Duration.ofMillis(250);
 
     enum Invariant {
-        /** An established connection stays on its server and loses no data, unless the manual says that it ends. */
+        /** An established connection stays on its server and loses no data, except in documented cases. */
         CONNECTIONS_SURVIVE,
         /** When a connection ends, both the client and the server notice. */
         BOTH_ENDS_LEARN,
@@ -54,7 +54,7 @@ final class Violation extends RuntimeException {
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Read the clock before polling, so that one more poll follows if a slow poll runs past the deadline.
+                // Read the clock first, so that the last poll always starts after the deadline.
                 boolean isLast = System.nanoTime() > deadline;
                 Optional<String> found = problem.get();
                 if (found.isEmpty()) {

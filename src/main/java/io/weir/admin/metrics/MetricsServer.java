@@ -26,7 +26,7 @@ public final class MetricsServer implements AutoCloseable {
     /** One thread for each scrape in progress, and two for the sockets. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
-    /** A connection is kept open past its timeout as long as it sends at least this many bytes per timeout period. */
+    /** A connection's timeout is extended if the server sent it at least this many bytes since the last check. */
     private static final long PROGRESS_BYTES = 8 << 20;
 
     private final Server server;

@@ -51,7 +51,7 @@ final class Privileges {
     }
 
     /**
-     * Describes the missing capabilities and how to get them. Not every case is fixed by sudo, so the advice varies.
+     * Names the missing capabilities, and advises how to get them: with sudo, or in the container or systemd unit.
      *
      * @param status the lines of /proc/PID/status (proc(5))
      */

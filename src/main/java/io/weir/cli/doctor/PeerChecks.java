@@ -82,7 +82,7 @@ public final class PeerChecks {
         };
     }
 
-    /** Checks that this host's firewall admits connections from peers, which an outgoing connection cannot test. */
+    /** Inspects this host's firewall rules to check that peers can connect to its cluster port. */
     public List<Finding> firewall(Network network) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return cluster.seeds().stream()

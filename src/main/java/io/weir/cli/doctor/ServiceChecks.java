@@ -84,7 +84,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // Check keepalived's notify FIFO only if Weir must create it. An existing FIFO may belong to keepalived.
+        // Skip keepalived's notify FIFO if it exists already, because it may then belong to keepalived.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 

@@ -38,7 +38,7 @@ final class FactCounters {
         return true;
     }
 
-    /** Counts the outcome if it is NO_ROOM, which means that the store was full. Returns the outcome unchanged. */
+    /** Increments the "store full" counter if the outcome is NO_ROOM. Returns the outcome unchanged. */
     FactStore.Outcome count(FactStore.Outcome outcome) {
         noRoom += outcome == FactStore.Outcome.NO_ROOM ? 1 : 0;
         return outcome;

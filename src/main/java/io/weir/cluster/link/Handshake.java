@@ -118,7 +118,7 @@ record Handshake(
         writer.write(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         writer.flush();
         Optional<EncryptedFrame> frame = reader.next(IDENTITY_BYTES);
-        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the peer has the key, but hung up on seeing our ID
+        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller has the key, but rejected our identity
             throw new DeclinedLinkException("the caller wanted another node");
         }
         return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);

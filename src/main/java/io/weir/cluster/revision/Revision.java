@@ -48,7 +48,7 @@ public record Revision(Header header, String stored) {
      *     same as {@code content}
      * @param isFirstWithLists whether this is a first revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
-     * @param settles the ids of revisions that lost a conflict and whose loss this revision acknowledges
+     * @param settles the ids of revisions that were discarded in a conflict, and that an operator has accepted as lost
      * @param size the length of the revision including its header, in characters
      */
     public record Header(
@@ -88,7 +88,7 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /** Creates the revision that rolls back an unconfirmed one. It is deterministic, so all nodes get the same. */
+    /** Creates a revision that rolls back an unconfirmed revision. Every node computes an identical result. */
     static Revision takingBack(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         return of(

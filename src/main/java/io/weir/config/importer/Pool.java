@@ -22,7 +22,7 @@ final class Pool {
         this.origin = origin;
     }
 
-    /** Whether a server has this address family, or a name that may resolve to it. */
+    /** Whether any server has an address of this family, or a host name that may resolve to such an address. */
     boolean mayServe(IpAddress.Family clients) {
         return servers.stream().anyMatch(server -> server.mayServe(clients));
     }

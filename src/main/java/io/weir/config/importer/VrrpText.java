@@ -164,10 +164,10 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's file. Weir may have VIPs that the file does not list. The script moves
-     * those VIPs to the host that holds the file's first VIP. It runs every second, and also as a notify script when
-     * the VRRP state changes. keepalived allows only one notify script per state, so a state that already has a notify
-     * script relies on the run every second.
+     * Adds the weir-vips script to keepalived's file. The script handles Weir's VIPs that the file does not list, by
+     * moving them to the host that holds the file's first VIP. keepalived runs the script every second. The script is
+     * also added as the notify script of each VRRP state that has none yet, because keepalived allows only one per
+     * state.
      *
      * @return the VRRP instance that must track the script; empty if the file has no address
      */
@@ -246,7 +246,7 @@ final class VrrpText {
         }
     }
 
-    /** Whether keepalived's file runs scripts. If so, adding enable_script_security could stop them from running. */
+    /** Whether keepalived's file runs scripts, which might stop working if enable_script_security were added. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
                 .filter(block -> !KeepalivedVirtualServers.isIpvsBlock(block))

@@ -21,7 +21,7 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    /** The ABI's hash. It omits the listener flags, because older versions safely ignore the bits of new flags. */
+    /** The ABI's hash. Adding a listener flag must not change it, because older versions ignore unknown flags. */
     private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)

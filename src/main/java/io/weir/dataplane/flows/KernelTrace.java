@@ -109,8 +109,8 @@ final class KernelTrace implements Inspection.Trace {
         int verdict = Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(Trace.REASON);
         int hook = Trace.HOOK.getInt(record);
-        // A packet counts as forwarded if the data path sent it, even as a response to its sender, or if the egress
-        // hook passed it to the kernel for transmission.
+        // A packet counts as forwarded if the data path sent it anywhere, even back to its sender. At the egress hook,
+        // it also counts as forwarded if it was passed to the kernel, which then transmits it.
         Reason.Verdict defaultVerdict = verdict == DiagnosisAbi.TRACE_DROPPED
                 ? Reason.Verdict.DROPPED
                 : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 /** Maps proxy names to their numbers in the data path, and back. Not thread-safe. */
 public final class ProxyNames {
 
-    /** Stands for an unknown proxy. No proxy has this number, which is the largest that fits in a flow record. */
+    /** The number for an unknown proxy. It is the largest that fits in a flow record, and is never assigned. */
     static final int UNKNOWN = 0xffffff;
 
     private final Supplier<Map<Integer, String>> current;

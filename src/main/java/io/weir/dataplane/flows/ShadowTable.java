@@ -23,9 +23,9 @@ import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /**
- * The flows that are replicated from peers (shadows). They are stored in the kernel's flow table, not on the Java heap.
- * They are changed by commands to a BPF program, because packets change the same table concurrently. They stay in
- * the kernel for the next process, and the data path takes them over even while no process runs.
+ * The flows that are replicated from peers (shadows). They are stored in the kernel's flow table, so they survive a
+ * restart, and the data path can take them over even while Weir is stopped. This class changes the table through
+ * commands to a BPF program, because packets change the same table concurrently.
  *
  * <p>Any thread may read the counts. The other methods are not thread-safe.
  */
@@ -41,7 +41,7 @@ public final class ShadowTable implements Shadows {
     private boolean hasAskedForPortIndex;
 
     /**
-     * Opens the table. Replicas left by an earlier process are dropped unless their peer's name is still stored.
+     * Opens the table. Removes any replicas from an earlier process whose owning peer can no longer be identified.
      *
      * @param objects the loaded programs, which must outlive this object
      * @param createPortIndex called before the first flow with a translated source port is stored

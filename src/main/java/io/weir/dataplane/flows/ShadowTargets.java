@@ -33,8 +33,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final LongSupplier nanos;
 
     /**
-     * The configured targets that no flow replicated from a peer uses. This set is bounded by the configuration. The
-     * set of used targets would not be, because the peers' flows can refer to any number of targets.
+     * The configured targets that no peer's flow uses. Storing the unused targets keeps this set small: peers' flows
+     * can refer to any number of targets, including targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
@@ -53,7 +53,7 @@ public final class ShadowTargets implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    /** Whether the last flow table scan found a peer's flow to this target. Without a recent scan, assumes so. */
+    /** Whether a peer's flow uses this target, according to the last scan. True if there is no recent scan. */
     public synchronized boolean has(int target) {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;

@@ -78,7 +78,7 @@ public final class HostRecord {
         }
     }
 
-    /** Validates an entry from the file. This matters because root later undoes the change that the entry names. */
+    /** Validates an entry from the file, because Weir later acts on the entry as root to undo the recorded change. */
     private boolean isPossible(Entry entry) {
         boolean isPossible = switch (entry.kind()) {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");
@@ -100,7 +100,7 @@ public final class HostRecord {
     }
 
     /**
-     * Checks that the file belongs to this thread's network namespace. Empties a file left by a detached data path.
+     * Checks that this record is for the current network namespace. Clears a stale record from another namespace.
      *
      * @throws DataplaneException if the data path is attached in another network namespace
      */
@@ -178,7 +178,7 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /** Records changes before they are made. An object's earlier entry is kept, because it has the original value. */
+    /** Records changes before they are made. Only an object's first entry is kept, as it has the original value. */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {

@@ -158,7 +158,7 @@ public sealed interface Event {
         }
     }
 
-    /** An observation. Unlike a command, it is never refused. Queued observations of the same type are merged. */
+    /** Reports an observed state. It cannot be refused, unlike a command. Queued facts of one type are merged. */
     sealed interface Fact extends Event {
         /** Merges this event with an older queued event of the same type. By default, the older event is discarded. */
         default Fact after(Fact earlier) {
@@ -172,7 +172,7 @@ public sealed interface Event {
     /**
      * The state that was saved before a restart. This event arrives before the first configuration.
      *
-     * @param conditions the targets' runtime state. It includes this node's health check results, but not its peers'
+     * @param conditions the targets' runtime state. Health check results from peers are not included
      * @param overrides the interfaces that the operator attached (true) or detached (false)
      * @param circuits the circuit breaker updates from the cluster that were already applied and must not be repeated
      * @param drains the drain updates from the cluster that were already applied
@@ -194,7 +194,7 @@ public sealed interface Event {
 
     /**
      * @param index the kernel's interface index, which changes if the interface is recreated
-     * @param networks the subnets of the interface's addresses; empty if clients cannot arrive through the interface
+     * @param networks the subnets of the interface's addresses; empty if no client traffic can arrive on it
      */
     record Link(int index, Set<Cidr> networks) {
         public Link(int index) {
@@ -216,7 +216,7 @@ public sealed interface Event {
     record NetworkChanged() implements Fact {}
 
     /**
-     * The DNS results for host names in routes and targets. A name that is not in {@code addresses} is unchanged.
+     * The DNS results for host names in routes and targets. Names that are not listed keep their addresses.
      *
      * @param former addresses that each name had earlier and that DNS may return again
      */

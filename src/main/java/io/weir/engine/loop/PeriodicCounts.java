@@ -64,7 +64,7 @@ final class PeriodicCounts {
         if (wantsCircuits(state, desired)) {
             next = Math.min(next, circuitsAt);
         } else {
-            previous = Map.of(); // forget the last reading, so a breaker enabled later ignores older errors
+            previous = Map.of(); // so that a circuit breaker that is enabled later does not count old errors
         }
         if (wantsDrains(state)) {
             next = Math.min(next, drainsAt);
@@ -154,9 +154,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections that carry an obsolete proxy id, by target index. A proxy gets a new id when its listener
-     * changes, and the old id is forgotten. These connections therefore cannot be attributed to a proxy, so every drain
-     * of their target waits for them.
+     * Counts the connections whose proxy id is no longer in use, by target index. A proxy gets a new id when its
+     * listener changes, but its existing connections keep the old id. Their proxy is then unknown, so a drain of their
+     * target in any proxy must wait for them.
      */
     private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
@@ -190,7 +190,7 @@ final class PeriodicCounts {
         return new Event.Counted(totals, samples, remaining);
     }
 
-    /** Returns how much the counters have grown. Returns zero if they were reset because the index was reused. */
+    /** Returns the growth of a target's counters, or zero if they were reset when a new target reused the index. */
     private static Sample increase(Tally before, Tally after) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;
@@ -227,7 +227,7 @@ final class PeriodicCounts {
         return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
     }
 
-    /** Whether a drain's connections still need counting. After the drain times out, they do until none is left. */
+    /** Whether a drain's connections must be counted: it is running, or it timed out and connections remain. */
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;

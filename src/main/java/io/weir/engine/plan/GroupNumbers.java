@@ -18,10 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. If all
- * listeners and routes of a group change to the same new targets, the group keeps its number, so one map write updates
- * them all. If only some of them change, those get a new number. Otherwise the unchanged ones would briefly send their
- * clients to the wrong targets.
+ * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. If every
+ * listener and route of a group changes to the same new targets, the group keeps its number, so one map write updates
+ * them all. If only some change, their new targets get a new number. Rewriting the old group would briefly send the
+ * clients of the unchanged listeners and routes to the wrong targets.
  */
 final class GroupNumbers {
 
@@ -36,15 +36,15 @@ final class GroupNumbers {
     private final TableNumbers tables;
     private final long now;
 
-    /** The new groups and their reference counts, in configuration order so that numbering is reproducible. */
+    /** The new groups and their reference counts. Kept in configuration order, so that numbering is reproducible. */
     private final Map<GroupKind, Integer> fresh = new LinkedHashMap<>();
 
     private final Set<GroupKind> loose = new LinkedHashSet<>();
     private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
 
     /**
-     * Starts from the numbers in {@code before}. {@code inMaps} has the numbers that are in the BPF maps, even if
-     * {@code before} lacks them. {@code unclaimed} has the groups that have a number but no references yet.
+     * Starts from the previous assignment, {@code before}. {@code inMaps} has all group numbers that are in the BPF
+     * maps. {@code unclaimed} has the groups that have a number, but that no listener or route uses yet.
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, Set<GroupKind> unclaimed, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -73,7 +73,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Decrements a group's reference count. Call it after all {@link #claim} calls, or a used group may be freed. */
+    /** Decrements a group's reference count. Make all {@link #claim} calls first, so that no used group is freed. */
     void release(GroupKind kind) {
         if (uses.add(of(kind), -1) == 0) {
             tables.release(kind);
@@ -89,7 +89,7 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route moves from group {@code number} to group {@code to} (empty if deleted). */
+    /** Records that a listener or route moves from group {@code number} to {@code to}. Empty means it was deleted. */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 
 /**
  * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while the maps contain its listener. If its
- * interface disappears and returns, the proxy gets its old id back if that is free. If its listener changes, the proxy
- * gets a new id, because routes are keyed by id and the old listener still needs its routes.
+ * interface disappears and returns, the proxy gets its old id back if that is free. A proxy whose listener changes gets
+ * a new id. This lets the old listener keep its own routes, which are keyed by proxy id, until it is removed.
  */
 final class ProxyNumbers {
 

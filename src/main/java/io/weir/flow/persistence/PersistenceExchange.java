@@ -16,13 +16,13 @@ import java.util.function.Predicate;
 /**
  * Replicates the session persistence table between all nodes. A peer gets the whole table when its link comes up, and
  * then gets this node's changes at intervals. Nothing is acknowledged, because a link either delivers all frames or
- * goes down. Between updates, a peer can learn a new client's target only from flow replication.
+ * goes down. Until the next update, a peer knows a new client's target only if the client's flow was replicated.
  */
 public final class PersistenceExchange {
-    /** The maximum number of frames sent at once, so that a large table does not delay flow replication. */
+    /** The maximum number of frames sent at once. The limit keeps a large table from delaying flow replication. */
     private static final int FRAMES_IN_ROUND = 16;
 
-    /** Each update to a peer goes back this much further than needed, as the table's timestamps are coarse. */
+    /** The time ranges of consecutive updates to a peer overlap by this much, because timestamps are coarse. */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;

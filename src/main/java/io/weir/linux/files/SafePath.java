@@ -79,7 +79,7 @@ final class SafePath {
         }
     }
 
-    /** Checks that a trusted user owns the directory entry. The owner can change its content or link target. */
+    /** Requires a trusted owner for the directory entry, because an owner can change its content or link target. */
     static void requireOwner(Entry entry, Trust trust) throws IOException {
         if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()
@@ -89,8 +89,8 @@ final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // A regular file may have any owner (logrotate changes owners), because it cannot point to another file. The
-        // exception is a file in a directory that other users can write to.
+        // A regular file cannot redirect a path, so it may have any owner (logrotate changes owners). But if other
+        // users can write to its directory, its owner is checked like that of any other entry.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

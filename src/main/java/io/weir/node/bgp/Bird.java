@@ -165,7 +165,7 @@ public final class Bird {
         throw new EOFException("connection closed");
     }
 
-    /** Extracts Weir's own routes from BIRD's output: host routes and {@code sources}, but not aggregates. */
+    /** Extracts Weir's routes from BIRD's output: host routes and the NAT source prefixes, but not aggregates. */
     static List<String> ownRoutes(String routes, List<Cidr> sources) {
         return ROUTE.matcher(routes)
                 .results()

@@ -49,7 +49,7 @@ final class TargetChecks implements AutoCloseable {
     /** The checks of all configured targets, including those that peers run. */
     private volatile Map<ProxyTarget, Probe> configured = Map.of();
 
-    /** The targets that have disappeared from their DNS answer, but may reappear. Guarded by {@code this}. */
+    /** Targets whose address is no longer in the DNS answer for their host name. Guarded by {@code this}. */
     private Set<ProxyTarget> former = Set.of();
 
     /** For each target that peers check instead of this node, the IDs of those peers. */
@@ -78,7 +78,7 @@ final class TargetChecks implements AutoCloseable {
     /**
      * Updates the set of health checks to match the targets in the engine's snapshot.
      *
-     * @param remembered the targets that DNS returns now or returned earlier; they keep their health status
+     * @param remembered the targets from current and recent DNS answers, whose health status must be kept
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         // Most updates only change a target's health, so the list of checks can usually be reused.
@@ -102,8 +102,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Whether the health checks can be reused, because neither the configuration nor any proxy that has host names as
-     * targets has changed.
+     * Whether the current health checks can be reused. The configuration must be unchanged. So must the status of every
+     * proxy that has host names as targets, because their addresses may have changed.
      */
     private boolean hasSameChecks(Snapshot snapshot) {
         List<ProxyStatus> after = snapshot.proxies();
@@ -135,8 +135,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Selects the targets that this node checks. A target that peers check is skipped, but only while this node
-     * considers the target healthy and no peer reports a failed check.
+     * Selects the targets that this node checks. It leaves a target to the peers that are assigned to check it, as long
+     * as it considers the target healthy and no peer reports a failed check.
      */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
         Map<ProxyTarget, Set<NodeId>> shared = checkedByPeers;
@@ -168,7 +168,7 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /** Reports a target's health again if the engine has lost it, as when the target was removed and added again. */
+    /** Resends the check results that the engine no longer has, e.g. after a target was removed and added again. */
     private void reportForgotten(CheckResults results) {
         prober.reportAgain(local.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)

@@ -96,8 +96,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     }
 
     /**
-     * Applies a rule's verdict. If it is unknown whether the rule matches, both cases must give the {@code wanted}
-     * outcome. So evaluation continues if the verdict gives that outcome, and otherwise the result is UNSURE.
+     * Applies a rule's verdict. If the rule may or may not match, the {@code wanted} outcome must hold either way. So
+     * if the verdict gives another outcome, the result is UNSURE. Otherwise the next rule decides.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -31,7 +31,7 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** With more listener ports than this, a VIP has too few free ports to also serve as a source NAT address. */
+    /** A VIP that listens on more ports than this has too few left to also serve as a source NAT address. */
     private static final int MAX_PORTS = 32_768;
 
     /** Returns the problems that stop traffic. */
@@ -56,7 +56,7 @@ record SourceObstacles(
 
     /**
      * Reports a problem if this host uses the VIP as its source address to reach a target. In direct server return, the
-     * target also has the VIP, so it sees its own address as the source and drops the packets as spoofed.
+     * target also has the VIP, so the target drops these packets as spoofed.
      */
     private Stream<String> reachedFromVip(Proxy proxy, Set<Endpoint> targets) {
         return proxy.listen().address().stream()
@@ -97,7 +97,7 @@ record SourceObstacles(
                         + " is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 
-    /** Reports a target inside {@code :source-networks}. BGP routes those prefixes to the load balancers instead. */
+    /** Reports a target inside {@code :source-networks}, because BGP would route its packets to the load balancers. */
     private Stream<String> targetInSourceNetwork(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> settings.bgp().enabled() && settings.isInSourceNetwork(target.address()))
@@ -186,7 +186,7 @@ record SourceObstacles(
 
     /**
      * Warns if a target runs on this host, but the source NAT address is not assigned to this host. The target's
-     * replies would then go via the router, but the data path accepts a local target's replies only on loopback.
+     * replies would then leave through the router. That fails, because the data path expects them on loopback.
      */
     private Stream<String> repliesLeaveHost(Proxy proxy, Set<Endpoint> targets) {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Uses ARP or neighbour discovery to find VIPs that no host holds. It need not know which node is VRRP master. */
+/** Finds VIPs that no host holds, by ARP or neighbour discovery. This works without knowing the VRRP master. */
 public final class UnansweredAddresses {
 
     private UnansweredAddresses() {}

@@ -168,8 +168,8 @@ public final class SharedConfiguration implements AutoCloseable {
     }
 
     /**
-     * Invites one new node: offers it the keyring and this node's configuration file. Returns the options with which
-     * {@code weir setup} on the new node fetches them.
+     * Makes the keyring and this node's configuration file available for download by one new node. Returns the
+     * command-line options to pass to {@code weir setup} on the new node.
      *
      * @throws RefusedException if this node has no cluster or no keyring
      */

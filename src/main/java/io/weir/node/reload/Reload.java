@@ -236,18 +236,18 @@ public final class Reload {
             this.running = running;
         }
 
-        /** Records the content of the configuration file after it was applied, as the baseline for comparisons. */
+        /** Remembers the configuration that was applied from the file. Later differences count as unsaved changes. */
         public synchronized void read(Desired desired) {
             file = Optional.of(desired).filter(_ -> !desired.settings().revisions());
             compared = Optional.empty();
         }
 
-        /** Suspends the comparison with the file during a reload, so that reloaded changes are not called unsaved. */
+        /** Pauses the comparison with the file during a reload, so that the reload's changes do not look unsaved. */
         synchronized void reloading(boolean now) {
             isReloading = now;
         }
 
-        /** Returns how the file differs from the running configuration; empty with {@code :revisions} or no file. */
+        /** Lists how the file differs from the running configuration. Empty if there is no file or revisions are on. */
         public synchronized Optional<List<Change>> toFile() {
             Desired present = running.get();
             if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

@@ -86,8 +86,8 @@ public final class ReloadRecord {
     }
 
     /**
-     * Saves a copy of the node's configuration file if {@code :revisions} is on. In that mode the node runs the
-     * cluster's shared configuration, so edits of the file can be detected only by comparing it with this copy.
+     * Saves a copy of the node's own configuration file if {@code :revisions} is on. The running configuration then
+     * comes from the cluster and may differ from the file, so Weir needs the copy to detect edits to the file.
      */
     public void recordOwnFile(Desired content) {
         if (content.settings().revisions()) {

@@ -124,7 +124,7 @@ public final class KeepalivedFile {
         return Optional.ofNullable(keywords.getOrDefault(instance, Map.of()).get(keyword));
     }
 
-    /** Whether the file runs the script {@code weir-vips}, which gets the VIPs from Weir instead of from this file. */
+    /** Whether keepalived is configured to run {@code weir-vips}, a script that gets the list of VIPs from Weir. */
     public boolean followsWeir() {
         return followsWeir;
     }

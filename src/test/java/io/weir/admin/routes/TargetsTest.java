@@ -54,7 +54,7 @@ class TargetsTest {
     }
 
     @Test
-    void a_drain_removes_the_weight_until_the_target_is_undrained() {
+    void a_drained_target_has_weight_zero_until_the_drain_is_cancelled() {
         HttpResponse<String> started =
                 rig.post("/api/v1/drains", "{\"target\": \"10.0.0.2:8080\", \"timeout-ms\": 5000}");
 

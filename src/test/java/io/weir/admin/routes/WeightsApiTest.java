@@ -47,7 +47,7 @@ class WeightsApiTest {
     }
 
     @Test
-    void query_parameters_select_the_sni_route_or_source_route_whose_target_weight_is_changed() {
+    void a_weight_change_can_name_an_sni_route_or_a_source_route_in_its_query_parameters() {
         rig.routeByName();
         rig.post(WEB + "routes", "{\"source\": \"10.7.0.0/16\", \"target\": {\"ip\": \"10.0.0.9\", \"port\": 443}}");
 

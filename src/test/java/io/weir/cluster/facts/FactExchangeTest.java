@@ -62,7 +62,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_is_ready_after_syncing_target_state_or_after_three_seconds_without_peers() {
+    void a_node_is_ready_once_it_has_a_peers_target_states_or_has_been_alone_for_three_seconds() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.tick(at(10_000));
         assertThat(exchange.isReady()).isFalse();

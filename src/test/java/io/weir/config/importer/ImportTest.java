@@ -244,7 +244,7 @@ class ImportTest {
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
-    void the_import_warns_of_a_breaking_change_if_weir_would_admit_more_clients_or_omit_a_service(
+    void an_import_that_admits_more_clients_or_omits_a_service_is_reported_as_a_breaking_change(
             String input, String cause) throws Exception {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
@@ -297,7 +297,7 @@ class ImportTest {
             - frontend f¶bind 192.0.2.80:80¶use_backend c if { src 10.1.0.0/16 }¶default_backend b¶backend b¶server a 10.0.0.1¶backend c¶server a [2001:db8::1]:80 => :cross-family true :source-routes
             - virtual_server 2001:db8::80 80 {¶protocol TCP¶lb_kind FNAT¶real_server 10.0.0.1 80¶} => :mode :full-nat :cross-family true
             """)
-    void full_nat_serves_exactly_the_address_families_of_the_original_listener(String input, String expected)
+    void an_imported_full_nat_proxy_accepts_the_same_ip_versions_as_the_original_listener(String input, String expected)
             throws Exception {
         Import imported = imported(input);
 
@@ -320,7 +320,7 @@ class ImportTest {
     }
 
     @Test
-    void a_transparent_dual_stack_listener_with_only_ipv4_servers_is_imported_for_ipv4() throws Exception {
+    void the_import_drops_ipv6_from_a_transparent_proxy_whose_servers_are_all_ipv4() throws Exception {
         Import imported = imported("- listen s¶bind :::80¶source 0.0.0.0 usesrc clientip¶server a 10.0.0.1");
 
         assertThat(Imports.desired(imported).proxies()).singleElement().matches(proxy -> !proxy.crossesFamilies());

@@ -10,7 +10,7 @@ public final class LoadedObjects {
 
     private LoadedObjects() {}
 
-    /** Like {@link BpfObjects#begin}, but also waits until the kernel has accepted the programs. */
+    /** Loads the BPF maps and programs, and waits until the kernel has accepted the programs. */
     public static BpfObjects load(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
         BpfObjects objects = BpfObjects.begin(files, sizes, existing);
         try {

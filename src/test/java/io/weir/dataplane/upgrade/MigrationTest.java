@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class MigrationTest {
 
-    /** The C source of a BPF map "expiry" whose flow count has a different offset than in the current version. */
+    /** The C source of an older layout of the BPF map expiry_state, with the flow count at a different offset. */
     private static final String EARLIER = """
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>

@@ -83,7 +83,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void ipv6_clients_stop_using_the_ipv4_address_of_a_host_name_once_it_has_an_ipv6_address() {
+    void ipv6_clients_switch_from_ipv4_to_ipv6_when_the_targets_host_name_gains_an_ipv6_address() {
         resolve(V4);
         apply("web: eth0 80 tcp -> app.example:80", Optional.of(true));
         assertThat(hosts(Family.V6)).containsOnly(V4);
@@ -93,7 +93,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void the_data_path_is_attached_to_lo_for_a_loopback_target_only_with_ipv4_ipv6_translation() {
+    void a_loopback_target_attaches_the_data_path_to_lo_only_if_the_cross_family_option_is_set() {
         rig.links("lo=1 eth0=2");
         rig.tell(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";

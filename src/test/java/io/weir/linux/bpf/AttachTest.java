@@ -162,7 +162,7 @@ class AttachTest {
     }
 
     @Test
-    void a_wait_for_network_changes_ends_when_an_address_is_added_or_the_listener_is_closed() throws Exception {
+    void waiting_for_network_changes_returns_after_an_address_is_added_or_after_close() throws Exception {
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         CompletableFuture<Boolean> told = CompletableFuture.supplyAsync(changes::await);
         namespaces.in("a", "ip address add 10.9.8.1/24 dev left");

@@ -108,7 +108,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void the_source_for_cross_family_nat_is_the_first_VIP_of_the_targets_family_or_else_the_host_address() {
+    void cross_family_nat_uses_a_VIP_of_the_targets_family_as_its_source_or_else_the_host_address() {
         assertThat(Node.at(V6_VIP, FULL, "", NEAR).uses()).containsExactly(use(OWN, Origin.HOST));
         assertThat(Node.at(V6_VIP, LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.at(V6_VIP + " \"192.0.2.80\"", FULL, "", NEAR).uses()).containsExactly(use(VIP, Origin.VIP));
@@ -126,7 +126,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_failover_pair_warns_if_cross_family_nat_would_use_the_host_address_as_its_source() {
+    void cross_family_nat_from_the_host_address_causes_a_warning_in_a_two_node_failover_setup() {
         assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()
@@ -215,7 +215,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void cross_family_nat_to_a_local_target_warns_unless_the_source_address_is_assigned_to_this_host() {
+    void cross_family_nat_to_a_local_target_causes_a_warning_if_this_host_lacks_the_source_address() {
         String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";
         Endpoint local = Endpoint.of("2001:db8::251", 80);
 

@@ -81,7 +81,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void a_status_update_that_finds_the_socket_full_is_sent_with_the_next_message() {
+    void if_the_socket_is_full_the_new_status_is_sent_with_the_next_message() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
         Consumer<String> full = _ -> {

@@ -184,7 +184,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_missing_revision_directory_prevents_startup_even_if_the_running_marker_is_empty() throws IOException {
+    void a_missing_revision_directory_prevents_startup_even_if_the_last_run_revision_is_unknown() throws IOException {
         Revision running = runWithList();
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);

@@ -23,7 +23,7 @@ final class Output {
 
     /**
      * The reverse path check for replies: whether the packet arrived on the interface that leads to its source address.
-     * A packet with a VLAN tag also passes if the route to its source uses a stacked interface, such as a VLAN.
+     * A VLAN-tagged packet also passes if that interface is stacked on another one, as a VLAN device is.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
@@ -35,9 +35,9 @@ final class Output {
     }
 
     /**
-     * Whether this node must leave the translation of a reply to a peer node. This applies if the reply comes from a
-     * server on this host, the peer owns the flow, and the reply is routed to the peer. The real data path also checks
-     * whether this host has the VIP. The model omits that check, because this host has no VIP in these tests.
+     * Whether a reply is sent on untranslated, so that a peer node translates it. This happens if the reply comes from
+     * a server on this host, the peer owns the flow, and the reply is routed to the peer. The real data path also
+     * checks whether this host has the VIP, but in these tests the host never has it.
      */
     static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
         return hook == Hook.EGRESS
@@ -77,9 +77,9 @@ final class Output {
     }
 
     /**
-     * Returns the reason code for a packet to a link-local address. The packet is dropped if it has a VLAN tag or IP
-     * options, or exceeds the MTU. For other destinations, the kernel's stack would forward such a packet. For a
-     * link-local destination, the stack would choose the wrong interface or find no route.
+     * Returns the reason code for a packet to a link-local address. A packet that has a VLAN tag or IP options, or
+     * exceeds the MTU, is normally left to the kernel's stack. Here it is dropped instead, because for a link-local
+     * address the stack would choose the wrong interface or find no route.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {

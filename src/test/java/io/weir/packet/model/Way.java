@@ -106,7 +106,7 @@ record Way(Reason obstacle, Side side, Mac next) {
     private static boolean isOwn(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             long host = address.low() & 255;
-            return host == 254 || host == 255; // .254 is this host, .255 is broadcast; Linux 5.14+ treats .0 as unicast
+            return host == 254 || host == 255; // .254: this host; .255: broadcast (.0 is unicast since Linux 5.14)
         }
         boolean forwards = !side(address).equals(Optional.of(Side.QUIET));
         return address.low() == 0xfe || (address.low() == 0 && forwards);
