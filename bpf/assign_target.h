@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects. But in NAT mode
- * without hairpin NAT, a target with the client's own address is replaced by another target, because its replies to the
- * client would bypass the data path.
+ * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects.
+ *
+ * In NAT mode without hairpin NAT, a target cannot serve a client that has the target's own address, because the
+ * replies would bypass the data path. Such a client gets another target.
  */
 #ifndef WEIR_ASSIGN_TARGET_H
 #define WEIR_ASSIGN_TARGET_H
@@ -11,13 +12,13 @@
 #include "unconfirmed.h"
 
 /*
- * When the selected target cannot serve a client, this many Maglev slots are searched for another target. The search
- * nearly always finds a target that owns 10 % of the slots, and finds one that owns 1 % in 7 of 10 cases.
+ * When the selected target cannot serve a client, this many Maglev slots are searched for another target. If the other
+ * targets own 10 % of the slots, the search nearly always succeeds. If they own 1 %, it succeeds in 7 of 10 cases.
  */
 #define OTHER_SLOTS 128
 /*
- * When the selected target is on the client's own host, and the next Maglev slots offer no alternative, this many
- * members of the target group are tried. That is enough, because no host has this many targets in one group.
+ * The number of a target group's members to try if the selected target and all targets in the next Maglev slots are on
+ * the client's own host. No host has this many targets in one group, so one of the members is on another host.
  */
 #define OTHER_MEMBERS 16
 
@@ -41,8 +42,8 @@ __noinline int nth_other_target(struct choice *choice, __u32 n)
 }
 
 /*
- * Whether the target can serve this client. Without source NAT, a target on the client's own host cannot. The function
- * is global, so the verifier checks it only once instead of once per iteration of the caller's loop.
+ * Whether the target can serve this client. Without source NAT, a target cannot serve a client on its own host. This is
+ * a global BPF function, so the verifier checks it only once instead of once per iteration of the caller's loop.
  */
 __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 {

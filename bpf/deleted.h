@@ -18,9 +18,9 @@
 #include "output/next_hop.h"
 
 /*
- * How long packets from a target still count as belonging to a deleted flow. This must cover all the keepalive probes
- * that Weir sends to the target, because Weir turns the answers into RSTs. Later packets may belong to a new connection
- * that the client has opened directly to the target.
+ * How long packets from a target still count as belonging to a deleted flow. Weir sends the target keepalive probes and
+ * turns the answers into RSTs, so this time must last until the final probe is answered. Later packets may belong to a
+ * new connection that the client has opened directly to the target.
  */
 #define DELETED_REPLY_SECONDS 20
 

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The programs at TC, where packets may be segmented later (GSO) and may have partial checksums. The ingress program
- * handles all packets that XDP has passed on. The egress program translates replies that leave through the kernel's
- * stack, because their target is local or because they could not be redirected. Packets that are not ours, or that the
- * stack will forward, continue to the next program on the interface (TC_ACT_UNSPEC).
+ * The BPF programs for the TC hooks. At TC, packets may be segmented later (GSO) and may have partial checksums.
+ *
+ * The ingress program handles all packets that XDP has passed on. The egress program translates the replies that leave
+ * through the kernel's stack. A reply does so if its target is on this host, or if it could not be redirected.
+ *
+ * Packets that are not ours, or that the stack will forward, continue to the next program on the interface
+ * (TC_ACT_UNSPEC).
  */
 #include "balance.h"
 #include "explain.h"
@@ -67,7 +70,7 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 
 /*
  * Tail-calls weir_hello, the SYN proxy that reads the TLS ClientHello. On arm64, kernels before 6.0 do not allow tail
- * calls in a program that has subprograms. The code detects 6.0 by testing for a BPF helper that was added in 6.0.
+ * calls in a program that has subprograms. To detect 6.0 or later, the code tests for a BPF helper that 6.0 added.
  */
 static __always_inline int hand_over(hook_context *context)
 {
@@ -77,10 +80,11 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether this packet is a target's reply that a peer has already translated. That happens if the target runs on the
- * peer's host (see endpoint.h). The reply's source is then a VIP. This host has the same VIP, so the kernel would drop
- * the reply as a martian. If the result is true, scratch->rewrite is set up to forward the reply to the client
- * unchanged.
+ * Whether this packet is a target's reply that a peer has already translated. A peer does so if the target runs on the
+ * peer's host (see endpoint.h).
+ *
+ * The translated reply has the VIP as its source. This host has the same VIP, so the kernel would drop the reply as a
+ * martian. To avoid that, this function sets up scratch->rewrite to forward the reply to the client unchanged.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -110,9 +114,10 @@ __noinline bool find_translated_reply(hook_context *context, struct scratch *scr
 }
 
 /*
- * Whether a peer has applied full NAT to this client packet, using one of this host's addresses as the source, and the
- * target is on this host. That happens if the flow began on this node, but the client's packets now go to the peer.
- * Such an IPv4 packet needs special handling: the kernel accepts a local source address only on the loopback interface.
+ * Whether this is an IPv4 client packet for a target on this host, and a peer has already rewritten its source to one
+ * of this host's addresses (full NAT). That happens if the flow began on this node, but the client's packets now go to
+ * the peer. The packet needs special handling, because the kernel accepts a local source address only on the loopback
+ * interface.
  */
 __noinline bool is_translated_request(struct scratch *scratch)
 {

@@ -68,7 +68,7 @@ struct {
 	__type(value, struct flow_entry);
 } expiry_scratch SEC(".maps");
 
-/* The filter that selects the packets to trace. Writer: user space, before it sets settings.trace_until. */
+/* The filter that selects the packets to trace. User space writes it before setting settings.trace_until. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);

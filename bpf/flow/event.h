@@ -61,7 +61,7 @@ static __always_inline bool wants_events(void)
 	return settings && settings->flags & SETTINGS_EVENTS;
 }
 
-/* Writes an event for the flow with this id. The event's flags are the flow's flags ORed with the parameter "flags". */
+/* Writes an event for the flow with this id. The event gets the flow's own flags, plus those in "flags". */
 __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 handshake)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -83,8 +83,9 @@ __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 ha
 	event->flags |= flags;
 	event->handshake = handshake;
 	/*
-	 * The kernel wakes the reader only if it has read all earlier events. A wakeup costs 765 ns and an event only
-	 * 38 ns, so the reader pauses after each batch. That limits wakeups to one in a few milliseconds.
+	 * The kernel wakes the user space reader only if the reader has consumed all earlier events. A wakeup costs
+	 * 765 ns, while writing an event costs only 38 ns. So the reader pauses after each batch, and events that
+	 * arrive during the pause need at most one wakeup. That limits wakeups to one in a few milliseconds.
 	 */
 	bpf_ringbuf_submit(event, 0);
 	return 0;

@@ -146,9 +146,11 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 }
 
 /*
- * Stores a record at a free position. The caller must hold the bucket's lock. The order of the writes matters. The
- * record's first 8 bytes make it visible, so they are written after the rest. bucket->inserts is incremented last, or
- * another CPU could read the new count, still see the position as free, and overwrite the record.
+ * Stores a record at a free position. The caller must hold the bucket's lock.
+ *
+ * The order of the writes matters. Writing the record's first 8 bytes makes the record visible to other CPUs, so they
+ * are written after the rest of the record. bucket->inserts is incremented last. Otherwise another CPU could read the
+ * new count, still see the position as free, and overwrite the record.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -39,8 +39,8 @@ static __always_inline void shadow_infer_header(struct flow_entry *entry)
  * Looks up this node's index for the target of a replicated flow. Returns false if this node has no such target.
  *
  * Two configured targets can match. For example, a flow from VIP port 80 to 10.0.0.1:80 matches both the target
- * 10.0.0.1:80 and the target 10.0.0.1 without a port. If both exist, a listener with several ports gets the target
- * without a port.
+ * 10.0.0.1:80 and the target 10.0.0.1 without a port. If both exist, the target without a port is chosen only if the
+ * flow's listener has several ports.
  */
 __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {

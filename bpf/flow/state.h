@@ -316,9 +316,9 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 /*
  * Whether this flow is to be reset when it is idle. That applies to TCP connections of a proxy with :on-idle :reset.
  *
- * A flow taken over from a dead peer (FLOW_PROMOTED) is exempt until this node sees one of its packets. The reason is
- * that only the peer's Java process may have died, while its data path still forwards the connection. If the peer's
- * whole host has died, this node receives the answer to a keepalive probe (flow/probe.h), which ends the exemption.
+ * A flow taken over from a dead peer (FLOW_PROMOTED) is exempt until this node sees one of the flow's packets. The flow
+ * may only look idle here, because the peer's data path keeps forwarding if just its Java process has died. If the
+ * peer's whole host has died, the answer to a keepalive probe (flow/probe.h) arrives here and ends the exemption.
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

@@ -21,8 +21,8 @@
 
 /*
  * How many source ports are tried for a new flow. Many tries may be needed if most ports are in TIME-WAIT at the
- * target. A SYN can safely reuse such a port only if its sequence number is ahead of the previous connection's, which
- * holds for fewer than half of them.
+ * target. A SYN can safely reuse such a port only if the SYN's sequence number is ahead of the previous connection's.
+ * Fewer than half of the ports in TIME-WAIT meet this condition.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, a recently used port is accepted */
@@ -46,8 +46,8 @@ enum port_cost {
 	PORT_TIME_WAIT,
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
-	PORT_SILENT, /* the new flow ends a connection that has timed out or was reset by its client */
-	PORT_HALF_OPEN, /* the new flow aborts an incomplete handshake, which may have been forged anyway */
+	PORT_SILENT, /* the port's connection has timed out or was reset by its client; its flow is ended */
+	PORT_HALF_OPEN, /* an incomplete handshake holds the port and is aborted; it may be forged anyway */
 	PORT_BUSY,
 };
 
@@ -74,10 +74,9 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of giving a source port, which the target may still hold in TIME-WAIT, to a new SYN. The target
- * accepts the SYN if its sequence number is above the previous connection's, whose high bits are stored in the slot.
- * The SYN's high bits must be at least 2 higher, because the previous client may have sent more data after they were
- * stored.
+ * Returns the cost of reusing a source port that the target may still hold in TIME-WAIT. The target accepts a new SYN
+ * only if the SYN's sequence number is above the previous connection's. "slot" stores the high bits of that old number.
+ * The previous client may have sent more data since they were stored, so the SYN's high bits must be at least 2 higher.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -115,9 +114,11 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether the flow's source NAT port conflicts with a listener, so that the target's replies would be mistaken for
- * packets from clients. Call this only for a port that some listener uses. A port that may belong to a listener's port
- * range conflicts only if the source NAT address is that listener's VIP. Any other port always conflicts.
+ * Whether the flow's source NAT port conflicts with a listener. In a conflict, the target's replies would be mistaken
+ * for packets from clients. Call this only for a port that some listener uses.
+ *
+ * If the port is outside all listeners' port ranges, it always conflicts. If it may be inside a range, it conflicts
+ * only if a listener has both this port and the flow's source NAT address.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -204,8 +205,8 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 
 /*
  * Chooses between two candidate source ports: the port with the lowest cost, and the port of the oldest half-open flow.
- * During a SYN flood, the half-open flow is probably forged. So its port is taken, and idle real connections keep their
- * ports. Without a flood, a recent handshake loses its port only as a last resort.
+ * During a SYN flood, the half-open flow is probably forged, so its port is chosen. That lets real but idle connections
+ * keep their ports. Without a flood, the port of a recent half-open flow is chosen only as a last resort.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -221,9 +222,9 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 /*
  * Frees a source port by ending the flow that holds it, unless the cost of doing so (enum port_cost) exceeds "most".
  *
- * If the port is for a new connection, "id" is NO_FLOW. Otherwise "id" is an imported flow, which comes from a peer or
- * from the data path before an upgrade. An imported flow cannot change its port, so it ignores the cost limit for any
- * holder that is not established. It never evicts itself.
+ * "id" is the flow that needs the port; that flow itself is never ended. For a new connection, "id" is NO_FLOW.
+ * Otherwise the flow was imported from a peer or from the data path before an upgrade, and cannot change its port. An
+ * imported flow therefore also takes the port from any flow that is not established, whatever the cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -240,9 +241,9 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's source NAT address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peers
- * do, and not to an index into the map "sources". Both values would mean the same address, but lookups compare
- * flow.source itself, so they would not match.
+ * Whether the flow's source NAT address equals its VIP. flow.source could then encode the address in two ways: as
+ * SOURCE_VIP, or as an index into the map "sources". The caller must use SOURCE_VIP, as peers do, because lookups
+ * compare the encoded values and not the addresses.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -253,9 +254,9 @@ static __always_inline bool is_own_vip(const struct flow_entry *entry)
 }
 
 /*
- * Whether the new flow's client has yet to prove that its address is real (see flow/syn_challenge.h). Returns false for
- * UDP, because the proof needs TCP. Also returns false for a SYN-proxied flow, because its client has already returned
- * a SYN cookie.
+ * Whether the new flow's client must still prove that its address is real (see flow/syn_challenge.h). Returns false for
+ * UDP, because only TCP offers a way to prove it. Also returns false for a SYN-proxied flow, because its client has
+ * already returned a SYN cookie.
  */
 static __always_inline bool lacks_proof(struct scratch *scratch)
 {
@@ -264,9 +265,9 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a value that means "this flow's target is under a SYN flood in the current jiffy". The search for a free
- * source port stores this value when it detects a flood. While the stored value matches, a SYN from an unverified
- * address skips the search, and its client must first prove that the address is real (NEEDS_PROOF).
+ * Returns a marker that combines the flow's target with the current jiffy. The search for a free source port stores the
+ * marker when it detects a SYN flood. For the rest of that jiffy, the search is skipped for SYNs to the same target
+ * from unverified addresses. Their clients must first prove that the address is real (NEEDS_PROOF).
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

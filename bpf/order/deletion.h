@@ -35,8 +35,8 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 }
 
 /*
- * Whether a peer has reset a connection as idle although the connection is active on this node. That happens if the
- * connection has moved here, and the peer has not learned of the move, for example during a partition.
+ * Whether a peer has reset a connection for being idle, although the connection is active on this node. That happens if
+ * the connection has moved here without the peer noticing, for example during a network partition.
  */
 static __always_inline bool is_idle_only_on_peer(const struct flow_order *order, const struct flow *flow,
 						 const struct settings *settings)
@@ -47,8 +47,8 @@ static __always_inline bool is_idle_only_on_peer(const struct flow_order *order,
 
 /*
  * Ends a TCP connection that was deleted on a peer, and marks it as deleted here too. The peer sends keepalive probes
- * to client and target, so that their replies can be answered with RSTs. If this node holds the VIP, it receives those
- * replies and must send the RSTs.
+ * to the client and the target. If this node holds the VIP, the replies to the probes arrive here. The mark makes this
+ * node answer them with RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

@@ -17,8 +17,8 @@ static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 }
 
 /*
- * Whether an interface may be a bond member, or may strip VLAN tags. This is a quick test in a small bitmap, which can
- * give false positives. If it returns false, the caller need not look the interface up in a map.
+ * Whether an interface may be a bond member, or may strip VLAN tags. This quick test uses a small bitmap, so it can
+ * give false positives. If it returns false, the caller can skip the map lookup for the interface.
  */
 static __always_inline bool is_special_in(const struct settings *settings, __u32 interface)
 {

@@ -120,8 +120,9 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
  * (*turn) selects the slot instead. Round robin uses the counter directly, and the other algorithms hash it first.
  * Fragments use the IP identification instead of the counter, so that all fragments of a datagram reach one target.
  *
- * A random number would be unfair. For some targets, the packet must be passed on to the slow path or TC, which selects
- * again. A second random number would usually pick another target, so those targets would get too little traffic.
+ * The selection must be repeatable, so it cannot use a random number. Packets for some targets must be passed on to the
+ * slow path or TC, where the selection runs again. A new random number would usually pick a different target there, so
+ * the targets that need the slow path or TC would get too little traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
@@ -137,8 +138,8 @@ static __always_inline int datagram_target(const struct packet *packet, const st
 }
 
 /*
- * Returns the index of a new flow's target. If there is no target, returns the enum reason as a negative number. The
- * parameter "index" is the target from the client's session persistence entry, or -1 if there is no entry.
+ * Returns the index of a new flow's target. If there is no target, returns the negated REASON_* code. The parameter
+ * "index" is the target from the client's session persistence entry, or -1 if there is no entry.
  */
 __noinline int pool_select(struct packet *packet, struct service *service, struct choice *choice, int index)
 {
@@ -180,9 +181,9 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 }
 
 /*
- * Applies the side effects of the target that pool_select() chose, once the flow has been opened. Advances the round
- * robin counter, and counts a pending handshake for the target. If the client has no persistence entry yet, also caches
- * the target, so that the client's parallel connections get the same one; see first_choice_of().
+ * Records the choice that pool_select() made, once the flow has been opened. Advances the round robin counter, and
+ * counts a pending handshake for the target. If the client has no session persistence entry yet, also caches the
+ * target, so that the client's parallel connections get the same target; see first_choice_of().
  */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {

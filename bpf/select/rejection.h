@@ -14,8 +14,9 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether a packet that is dropped for this reason is answered with an RST or an ICMP error.
  *
- * A flow that was replicated from a peer may use a target that this node does not know yet. An error could end a valid
- * connection, so that flow's packets get an error only if the target group has no other targets.
+ * A packet can lack a target merely because its flow was replicated from a peer, and this node does not know the flow's
+ * target yet. An error could end that valid connection. So a missing target causes an error only if the target group
+ * has no other target either.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

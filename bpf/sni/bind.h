@@ -96,8 +96,8 @@ static __always_inline struct hello *current_hello(const struct hello_scratch *b
 }
 
 /*
- * Returns how long a client may take to send the server name, in jiffies from the end of the TCP handshake. This limit
- * replaces hello->timeout once the client has begun to send its ClientHello.
+ * Returns how long a client may take to send the server name, in jiffies from the end of the TCP handshake. This longer
+ * limit applies once the client has begun to send its ClientHello. Before that, hello->timeout applies.
  */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {
@@ -129,7 +129,8 @@ static __always_inline void hello_back_off(struct hello *hello, __u32 initial, c
 
 /*
  * Ends an earlier connection with the same addresses and ports as "entry", if the flow table still has one. A spoofed
- * packet cannot cause this, because the client has already proved its new connection with a valid SYN cookie.
+ * packet cannot end a connection this way, because this function runs only after the client has returned a valid SYN
+ * cookie.
  */
 static __always_inline void end_previous_flow(struct hello *hello, struct flow_entry *entry)
 {

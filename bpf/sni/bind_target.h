@@ -56,8 +56,9 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * Try the next target at once. The lines above made the retransmission timer due. Injecting an
-			 * empty segment now runs the timeout handler, which sends the next SYN.
+			 * Try the next target at once. The lines above made the retransmission timer expire. Timeouts
+			 * are handled when a packet arrives, so inject an empty segment. The timeout handler then sends
+			 * the next SYN.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -76,8 +77,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 		return BIND_BALANCE;
 	/*
 	 * The target still has an earlier connection from this client port, most often in TIME-WAIT. Reset that
-	 * connection as a client would (RFC 9293 section 3.5.1). If only one SYN was sent so far, send the next one
-	 * without waiting.
+	 * connection as a client would (RFC 9293 section 3.5.1). If this host has sent only one SYN so far, also make
+	 * the retransmission timer expire now, so that the second SYN follows at once.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -179,8 +180,9 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * This client may have been offered a larger MSS, if the learned MSS was lowered after our SYN-ACK to the
-	 * client. The time of that SYN-ACK is not stored, so assume that it was sent as early as the timeouts allow.
+	 * If the learned MSS was lowered after this host sent its SYN-ACK to the client, the client may have been
+	 * offered too large an MSS. The time of that SYN-ACK is not stored, so assume that it was sent as early as the
+	 * timeouts allow.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -23,7 +23,7 @@ enum pick {
 	PICK_SEQUENCE = 2, /* use the flows in order */
 };
 
-/* The measured program gives each flow a NAT source address and port. This selects what driver.bpf.c does with them. */
+/* How driver.bpf.c uses the NAT source address and port that the benchmarked program assigns to each flow. */
 enum sources {
 	SOURCES_IGNORE = 0,
 	SOURCES_RECORD = 1, /* record the source address and port of the forwarded packet */
@@ -36,9 +36,9 @@ struct plan {
 	/* The offset in "frame" of the client's IPv4 address, or of the last word of its IPv6 address. */
 	__u32 address_at;
 	__u32 port_at; /* offset of the client's port */
-	__u32 answer_address_at; /* like address_at, but in "answer"; 0: no replies are sent */
+	__u32 answer_address_at; /* like address_at, but in "answer"; if 0, no replies are sent */
 	__u32 answer_port_at;
-	__u32 mask; /* the number of flows, which must be a power of two, minus 1 */
+	__u32 mask; /* the number of flows minus 1; the number of flows must be a power of two */
 	__u32 pick; /* enum pick */
 	__u32 program; /* for driver.bpf.c: the index of the program to run */
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */

@@ -56,7 +56,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // Maps a size to the results for one tenth of that size. They are used to check how the times scale.
+        // The results for size N are stored under the key 10 * N, to check later how much slower size 10 * N is.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
@@ -93,9 +93,11 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Measures the Weir build to compare with ({@code checkout}) once, and adds the result to {@code rounds}. Returns
-     * an empty string on success, and otherwise the error message, because an older build may not support this size.
-     * The error is thrown instead if that build is the baseline release of the performance goals.
+     * Measures the Weir build to compare with ({@code checkout}) once, and adds the result to {@code rounds}.
+     *
+     * @return an empty string, or the error message if the measurement fails. A failure is tolerated because an older
+     *     build may not support this size
+     * @throws IllegalStateException if the measurement fails for the release on which the performance goals are based
      */
     private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {

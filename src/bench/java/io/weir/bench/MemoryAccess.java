@@ -28,7 +28,10 @@ record MemoryAccess(double nanos, boolean hugePages) {
 
     private static final int HUGE_PAGE_BYTES = 2 << 20;
 
-    /** The madvise(2) request that converts memory to huge pages at once, even if they are turned off (Linux 6.1+). */
+    /**
+     * The madvise(2) request that converts memory to huge pages at once (Linux 6.1+). It works even if transparent huge
+     * pages are disabled.
+     */
     private static final int MADV_COLLAPSE = 25;
 
     private static final NativeFunction MADVISE =
@@ -55,7 +58,8 @@ record MemoryAccess(double nanos, boolean hugePages) {
             ThreadMXBean threads = ManagementFactory.getThreadMXBean();
             long at = 0;
             for (int round = 0; round < ROUNDS; round++) {
-                // Measure CPU time. Other processes would inflate the elapsed time, and so relax the goals based on it.
+                // Measure CPU time, because other processes would inflate the elapsed time. Some performance goals are
+                // multiples of this measurement, so an inflated value would make them too easy to meet.
                 long start = threads.getCurrentThreadCpuTime();
                 at = follow(memory, at);
                 nanos[round] = (double) (threads.getCurrentThreadCpuTime() - start) / READS;

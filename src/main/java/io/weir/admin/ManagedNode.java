@@ -97,7 +97,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** Whether the next reboot will end standby. This happens if a forced standby could not be saved to disk. */
+        /** Whether a reboot will end standby, because standby was forced although it could not be saved to disk. */
         boolean endsWithReboot();
 
         /**
@@ -127,7 +127,7 @@ public record ManagedNode(
         Outcome sent(Object tree, boolean dry);
     }
 
-    /** Gives access to a node's configuration history, and compares its configuration with its peers' and its file. */
+    /** A node's configuration history, and comparisons of the running configuration with the peers and the file. */
     public interface Configurations {
 
         /** The node's history of configuration revisions; empty unless {@code :revisions} is enabled. */

@@ -96,7 +96,7 @@ public final class ConfigFile {
         return text(file, MAX_BYTES);
     }
 
-    /** Reads a saved configuration revision. It embeds the :allow and :deny files, so its size limit is doubled. */
+    /** Reads a saved revision. The size limit is doubled, because a revision embeds the :allow and :deny files. */
     public static String revisionText(Path file) {
         return text(file, 2 * MAX_BYTES);
     }
@@ -134,7 +134,7 @@ public final class ConfigFile {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException invalid) { // JSON such as {"a":null} is also valid EDN, so look for a syntax hint
+        } catch (ConfigException invalid) { // the text may be JSON, which can parse as EDN, so try to give a hint
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))

@@ -9,9 +9,9 @@ import java.util.Arrays;
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
  * shared secret, so that clients cannot choose addresses and ports that collide.
  *
- * <p>The top 45 bits are the flow's identity: a hash of protocol, client and VIP. Their top ten bits select the flow's
- * bucket. The next 18 bits hash the target, the forwarding details and the identity. Because they include the identity,
- * a bucket's checksum changes if two flows swap targets. The lowest bit is zero, and callers may use it.
+ * <p>The top 45 bits are the flow's identity: a hash of protocol, client and VIP. The top ten bits also select a hash
+ * bucket. The 18 bits below the identity hash the target, the forwarding details and the identity. Without the identity
+ * in them, two flows could swap targets unnoticed by their bucket's XOR checksum. Bit 0 is zero and free for callers.
  *
  * <p>With a million flows, the chance that any two have the same identity is 1 in 64. Those two flows are then
  * replicated as one.
@@ -53,7 +53,7 @@ final class FlowFingerprint {
                 .orElse(0L);
     }
 
-    /** Returns the hash input for source NAT or DSR. Plain NAT gives 0, so its hashes match older Weir versions. */
+    /** Returns the hash input for source NAT or DSR. For plain NAT it is 0, to keep the hash of older Weir versions. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn way = flow.directReturn().get();

@@ -113,7 +113,7 @@ final class FlowFingerprintSet {
         generation ^= GENERATION;
     }
 
-    /** Removes the flows in these hash buckets that were not added since {@link #begin}, and returns their number. */
+    /** In these hash buckets, removes each flow that was not added again after {@link #begin}. Returns the count. */
     int sweep(BitSet buckets) {
         int before = size;
         for (int slot = 0; slot < slots.length; slot++) {
@@ -140,7 +140,6 @@ final class FlowFingerprintSet {
         return sums.clone();
     }
 
-    /** Returns the hash buckets whose flow count or checksum differs from the given ones. */
     BitSet differing(int[] otherCounts, long[] otherSums) {
         BitSet differing = new BitSet(FlowFingerprint.BUCKETS);
         IntStream.range(0, FlowFingerprint.BUCKETS)

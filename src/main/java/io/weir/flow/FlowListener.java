@@ -13,6 +13,6 @@ public interface FlowListener {
     /** Reports that the flow has seen a FIN or an RST, or that an earlier RST has turned out to be spoofed. */
     void closeFlagsChanged(FlowRecord flow, long nanos);
 
-    /** The flow has ended or is no longer owned by this node. */
+    /** Reports that the flow has ended, or that this node no longer owns it. */
     void closed(FlowRecord flow, long nanos);
 }

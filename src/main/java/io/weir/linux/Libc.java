@@ -65,7 +65,7 @@ public final class Libc {
         return SYSCONF.callErrno(SC_PAGESIZE);
     }
 
-    /** Maps a descriptor into shared memory, which is unmapped when the arena closes. */
+    /** Calls mmap(2) with MAP_SHARED. The memory is unmapped when the arena closes. */
     public static MemorySegment map(
             String operation, int descriptor, long offset, long bytes, int protection, Arena arena) {
         return mmap(operation, bytes, protection, MAP_SHARED, descriptor, offset, arena);

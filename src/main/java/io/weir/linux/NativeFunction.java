@@ -21,9 +21,9 @@ import java.util.Set;
  * Calls a function of a C library. A call takes about a microsecond, because the arguments are boxed. The few
  * frequently called functions use {@link #hot} and {@code invokeExact} instead.
  *
- * <p>All functions are called through one native signature. Java generates a dozen classes per signature, so forty
- * separate ones would take a fifth of the startup time. One signature is enough because 64-bit Linux passes each
- * integer or pointer in its own word, even to variadic functions, and a function ignores extra arguments.
+ * <p>All functions share one native signature. Java generates a dozen classes per signature, so forty signatures would
+ * take a fifth of the startup time. Sharing works because 64-bit Linux passes each integer or pointer in its own word,
+ * even to variadic functions, and because a C function ignores extra arguments.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeFunction {
@@ -35,8 +35,8 @@ public final class NativeFunction {
     private static final int WORDS = 7;
 
     /**
-     * The method handle for all calls. Every argument is declared as a pointer, even if it is an integer. For real
-     * pointers, this declaration makes Java keep their memory alive during the call.
+     * The method handle for all calls. It declares every argument as a pointer, even an integer, because Java keeps an
+     * argument's memory alive during the call only if the argument is declared as a pointer.
      */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),

@@ -144,7 +144,7 @@ public record Cluster(
         }
     }
 
-    /** Whether the bind address is configured or detected. The seed list, an {@link AnnotatedList}, carries it. */
+    /** Whether the bind address is configured or detected. Stored as a note on the seeds ({@link AnnotatedList}). */
     private enum Binding {
         AS_WRITTEN,
         AUTO

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * An option of a proxy, read with {@link Proxy#option} and set with {@link Proxy#with(ProxyOption, Object)}. Adding an
- * option only adds a constant here, so it breaks no constructor call or record pattern in users' programs.
+ * An option of a proxy, read with {@link Proxy#option} and set with {@link Proxy#with(ProxyOption, Object)}. Options
+ * are constants rather than record components, so that a new option breaks no user's constructor call or pattern.
  *
  * @param <T> the type of its value, which is immutable
  */
@@ -115,7 +115,7 @@ public final class ProxyOption<T> {
     /** The name of a program in {@link Settings#commands} that runs when a target's health changes. */
     public static final ProxyOption<Optional<String>> NOTIFY = new ProxyOption<>("notify", Optional.empty());
 
-    /** The longest idle timeout, one week. It must stay far below 49 days, when the data path's clock wraps. */
+    /** The longest idle timeout, one week. It must stay far below the 49 days after which the data path clock wraps. */
     public static final long MAX_TIMEOUT_SECONDS = 604_800;
 
     /** The maximum number of source addresses per family: {@code FAMILY_SOURCES} in {@code bpf/abi/service.h}. */

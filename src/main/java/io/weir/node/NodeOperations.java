@@ -44,7 +44,7 @@ final class NodeOperations extends EngineOperations {
         }
     }
 
-    /** Applies a reloaded file's node-local settings, if the cluster shares the rest ({@code :revisions true}). */
+    /** Applies only the node-local settings of a reloaded file. With {@code :revisions true}, the rest is shared. */
     void replaceOwn(Desired desired) {
         revisions.orElseThrow().replaceOwn(desired);
         applySettings.accept(desired.settings());

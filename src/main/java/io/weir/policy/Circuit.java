@@ -17,8 +17,8 @@ import java.util.OptionalLong;
  *             CLOSED when the trial connections succeed
  * </pre>
  *
- * <p>Rows are states, and columns are events. "Held" means that the operator opened the circuit. PeerOpened and
- * PeerClosed copy a peer's state, including "held", and are never refused.
+ * <p>Rows are states, and columns are events. Counted is a new sample of connection counts. "Held" means that the
+ * operator opened the circuit. PeerOpened and PeerClosed copy a peer's state, including "held", and are never refused.
  *
  * <p>An error opens the circuit if the sliding window then reaches both error-threshold and error-rate-threshold.
  * With fewer than min-requests connections in the window, only error-threshold applies. An open circuit counts nothing.
@@ -139,7 +139,7 @@ public sealed interface Circuit {
         boolean rateCounts = total.concluded() >= breaker.minRequests();
         boolean tooMany = total.errors() >= breaker.errorThreshold()
                 && (!rateCounts || total.errorRate() >= breaker.errorRateThreshold());
-        // Open only if this sample has an error. The error rate also rises when old successes leave the window.
+        // Old successes that leave the window also raise the error rate, so open only if this sample has a new error.
         if (!tooMany || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }
@@ -187,7 +187,7 @@ public sealed interface Circuit {
         return at.isPresent() ? OptionalLong.of(at.getAsLong() + more) : at;
     }
 
-    /** The interval at which a half-open target's weight doubles. The minimum is 1 s, as samples arrive each second. */
+    /** How often a target's weight doubles while its circuit is half open. At least 1 s, the sampling interval. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }

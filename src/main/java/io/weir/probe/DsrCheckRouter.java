@@ -16,7 +16,7 @@ public interface DsrCheckRouter {
     DsrCheckRouter NONE = (_, _, _, _) -> {};
 
     /**
-     * Makes the next connection from local port {@code ownPort} go to the listener's VIP on {@code target}.
+     * Makes the next connection from local port {@code ownPort} reach {@code target}, addressed to the listener's VIP.
      *
      * @throws IOException if this host cannot check that VIP
      */

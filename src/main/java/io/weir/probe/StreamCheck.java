@@ -9,7 +9,7 @@ import java.util.List;
 /** The checks {@code :type :tcp} and {@code :tls}, which connect and run any configured send and expect steps. */
 record StreamCheck() implements Check {
 
-    /** How long to wait for a MySQL greeting after the PROXY header, in case the target is a MySQL server. */
+    /** The target may be a MySQL server. After sending the PROXY header, wait this long for a MySQL greeting. */
     private static final int GREETING_TIMEOUT_MS = 100;
 
     @Override
@@ -24,9 +24,9 @@ record StreamCheck() implements Check {
     }
 
     /**
-     * Checks only that the target accepts connections, normally without completing the TCP handshake. Sending a PROXY
-     * header needs a full connection. The check then also tries a MySQL login, because MySQL blocks hosts that often
-     * connect without logging in.
+     * Checks only that the target accepts connections, normally without completing the TCP handshake. If a PROXY header
+     * is configured, the check must complete the handshake to send it. MySQL blocks hosts that often connect without
+     * logging in, so in that case the check also tries a MySQL login.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the data path's connection events, replaces proxy IDs and target indices with names, and distributes the events
- * to subscribers. The reader sleeps while there are no events. It also pauses after each batch, because the BPF program
- * wakes it for the first unread event, which costs twenty times as much as writing an event.
+ * to subscribers. The reader sleeps while there are no events. Waking it costs the BPF program twenty times as much as
+ * writing an event. So the reader also pauses after each batch, which lets many events share one wakeup.
  */
 public final class FlowStream implements AutoCloseable {
 
@@ -28,7 +28,7 @@ public final class FlowStream implements AutoCloseable {
     /** The pause after a batch if there is an {@link Observer}, which must get each event quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** The longest sleep. The BPF programs of earlier versions, which run during an upgrade, do not wake the reader. */
+    /** The reader's longest sleep. It is limited because old BPF programs (during an upgrade) never wake the reader. */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;
@@ -58,7 +58,7 @@ public final class FlowStream implements AutoCloseable {
     /**
      * @param source the event source, which is closed with the stream
      * @param consumer receives every event on the reader's thread; must not block
-     * @param observer if present, the stream pauses only briefly, so that the observer gets each event quickly
+     * @param observer must get each event quickly, so its presence shortens the reader's pause between batches
      */
     public FlowStream(
             EventSource source, IndexLookup names, Consumer<FlowEvent> consumer, Optional<Observer> observer) {

@@ -68,7 +68,8 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // The first detach deleted the record that Weir created the clsact qdisc, so a second detach keeps the qdisc.
+        // Weir removes a clsact qdisc only if it has a record of creating it. The first detach deleted that record, so
+        // the second detach keeps the qdisc.
         assertThat(inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER)))
                 .isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");

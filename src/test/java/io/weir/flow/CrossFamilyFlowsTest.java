@@ -56,7 +56,7 @@ class CrossFamilyFlowsTest {
     private final SideBySide nodes = new SideBySide();
 
     @Test
-    void a_version_7_replication_frame_encodes_the_nat_source_address_in_the_family_of_the_target() {
+    void in_a_version_7_replication_frame_the_nat_source_has_the_address_family_of_the_target() {
         assertFrame(TO_V4, "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
         assertFrame(TO_V6, "07" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
     }
@@ -123,10 +123,10 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void a_peer_without_cross_family_support_gets_no_version_7_frame_when_a_cross_family_flow_closes() {
+    void the_end_of_a_cross_family_flow_is_not_sent_to_a_peer_that_does_not_support_such_flows() {
         SideBySide.Node owner = nodes.add("lb-1");
         nodes.withoutCrossFamily.add(new NodeId("lb-2"));
-        nodes.add("lb-2"); // the simulated link to lb-2 fails the test on a frame version that lb-2 does not support
+        nodes.add("lb-2"); // the test fails if lb-2 is sent a frame of a version that it does not support
         nodes.run(MOMENT);
         open(owner, TO_V6);
         nodes.run(MOMENT);

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 
 /**
  * The addresses, servers and clients that an HAProxy or nginx configuration file mentions. This class parses the
- * original file itself, because Weir's importer may omit some of these. Only the health checks and the values of
+ * original file itself, because Weir's importer may skip parts of the file. Only the health checks and the values of
  * variables are taken from the importer's output.
  */
 final class ImpliedNetwork {
@@ -37,10 +37,9 @@ final class ImpliedNetwork {
     private static final Pattern HOST_AND_PORT = Pattern.compile("(?:\\w+@)?\\[?([\\w.:-]+?)]?:([0-9]{1,5})");
     private static final Pattern DOMAIN = Pattern.compile("[*.]*([a-z0-9-]+(\\.[a-z0-9-]+)*\\.[a-z][a-z0-9-]*)");
 
-    /** The addresses to assign to the load balancer host: listener addresses, NAT sources and DNS server addresses. */
     record Place(IpAddress address, int port) {}
 
-    /** The load balancer host's addresses: those of its listeners, its source addresses and those of name servers. */
+    /** The addresses to assign to the load balancer host: listener addresses, NAT sources and DNS server addresses. */
     final Set<IpAddress> ownAddresses = new LinkedHashSet<>();
 
     final Set<IpAddress> nameServers = new LinkedHashSet<>();

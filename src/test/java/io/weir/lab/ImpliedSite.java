@@ -150,8 +150,8 @@ final class ImpliedSite implements AutoCloseable {
     }
 
     /**
-     * Starts Weir. The function {@code configuration} must return the text of a configuration file that includes the
-     * settings passed to it.
+     * Starts Weir. {@code configuration} is called with the settings that the test network needs, and must return the
+     * text of a configuration file that includes them.
      */
     Program startWeir(Function<Map<String, String>, String> configuration) {
         Weir weir = new Weir(balancer, "weir");

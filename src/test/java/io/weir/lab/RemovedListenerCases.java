@@ -53,7 +53,7 @@ abstract class RemovedListenerCases {
     }
 
     @Test
-    void a_connection_survives_if_its_proxy_moves_to_another_interface_and_the_last_listener_is_removed()
+    void a_connection_survives_when_its_interface_loses_one_listener_at_a_restart_and_the_last_at_a_reload()
             throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");

@@ -25,8 +25,8 @@ final class Conversation {
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
     /**
-     * The part of the path on which a packet is in flight. FED holds the packets that the data path has generated and
-     * injected into its own input, where they are processed like packets from the client.
+     * The part of the path on which a packet is in flight. FED is for packets that the data path generates and injects
+     * into its own input. The data path then processes them like packets from the client.
      */
     enum Leg {
         FROM_CLIENT,

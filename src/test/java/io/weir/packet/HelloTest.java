@@ -75,7 +75,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void hello_segments_can_be_duplicated_overlapping_and_reordered() {
+    void a_client_hello_is_parsed_even_if_its_segments_are_duplicated_reordered_or_overlap() {
         times(500, random -> {
             byte[] hello = ofBrowser(random, 1216);
             assertThat(arrives(random, hello, shuffled(random, hello))).isIn(Outcome.ROUTED, Outcome.UNKNOWN_NAME);
@@ -162,8 +162,8 @@ class HelloTest extends SurroundedTest {
             for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
                 forger.isn = 1_000_000 + random.nextInt(1 << 30);
                 forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
-                // Forge only a few ACKs, because each one has a 1 in 2^24 chance of containing a valid SYN cookie by
-                // accident. A valid cookie would fail the test.
+                // Forge only a few ACKs. Each has a 1 in 2^24 chance of containing a valid SYN cookie by accident,
+                // which would make the test fail.
                 if (forger.port % 200 < 2) {
                     pass(forger.hello());
                 }
@@ -204,7 +204,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_client_gets_an_rst_if_its_buffered_client_hello_is_evicted_unless_it_resends_all_of_it() {
+    void after_its_partial_client_hello_is_evicted_a_client_must_resend_all_of_it_or_gets_an_rst() {
         times(1, random -> {
             Caller reading = new Caller(story);
             Caller calling = reading.next();
@@ -312,8 +312,8 @@ class HelloTest extends SurroundedTest {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    // Pause for a multiple of 0.35 s. The total time paused then never lands close to a timeout, where
-                    // the result would depend on timing.
+                    // Pause for a multiple of 0.35 s, so that the sum of the pauses is never close to a timeout. Close
+                    // to a timeout, the test's result would depend on timing.
                     double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < left) {
                         left -= seconds;

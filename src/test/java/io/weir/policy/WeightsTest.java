@@ -140,7 +140,7 @@ class WeightsTest {
     }
 
     @Test
-    void a_target_cannot_be_excluded_for_being_in_slow_start() {
+    void slow_start_is_not_a_valid_reason_to_exclude_a_target() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }

@@ -75,7 +75,7 @@ class HostsFileTest {
 
         Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.7 ")); // the file size does not change
         assertThat(file.addresses("web")).hasToString("[10.0.0.7]");
-        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // now the mtime may not change either
+        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // the size and maybe the mtime stay the same
         assertThat(file.addresses("web")).hasToString("[10.0.0.8]");
 
         Path next = directory.resolve("next");

@@ -221,8 +221,8 @@ final class FactNode implements Process {
     }
 
     /**
-     * Schedules a local check of each target that a peer has newly reported as failed. As on a real node, the peer's
-     * report applies until that check has run.
+     * Schedules a local check of each target that a peer has newly reported as failed. As on a real node, the target
+     * counts as failed until the local check has run.
      */
     private void checkReported() {
         Map<ProxyTarget, SharedFact.Health> failures = engine.checks().awaitingCheck();

@@ -72,8 +72,9 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while, during which no connection may fail. The test tolerates failures in the last {@code
-     * History.LEAD_SECONDS} before a disruptive event, so this wait must be longer than that to prove anything.
+     * Lets traffic run for a while, during which no connection may fail. Failures are excused during the last {@code
+     * History.LEAD_SECONDS} before a disruptive event. So this wait is longer than that period, or it would check
+     * nothing.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());

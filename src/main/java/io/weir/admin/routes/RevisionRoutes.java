@@ -164,7 +164,7 @@ public record RevisionRoutes(ManagedNode node) {
      * use an invitation to obtain the cluster's keys.
      */
     private InvitationView invite() {
-        of(node); // throws if :revisions is off, because the API must then not reveal the cluster's keys
+        of(node); // throws if :revisions is off: without it, the API must not reveal the cluster's keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

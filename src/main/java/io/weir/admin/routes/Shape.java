@@ -8,7 +8,7 @@ public sealed interface Shape {
     /** A Java type, as Jackson serializes it. */
     record OfType(Type type) implements Shape {}
 
-    /** A reference to a JSON schema by name. The schema is from the configuration or {@code request-schemas.json}. */
+    /** The name of a JSON schema from the configuration's schemas or from {@code request-schemas.json}. */
     record Config(String name) implements Shape {}
 
     record ListOf(Shape item) implements Shape {}

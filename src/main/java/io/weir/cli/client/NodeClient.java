@@ -371,7 +371,6 @@ public final class NodeClient {
         };
     }
 
-    /** Formats the details of an error response, one line each. */
     private static List<String> details(String message, List<HttpError.Detail> details) {
         return details.size() < 2
                 ? List.of(message.replaceFirst("^\\?", "")) // drop the "?" that marks a query parameter

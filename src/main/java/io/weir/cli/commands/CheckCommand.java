@@ -56,8 +56,8 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // Keep the words "no proxy" in this output. The package's postinst script uses them to avoid starting a
-            // service without proxies, which would stop the traffic that the attached data path still forwards.
+            // The package's postinst script greps this output for "no proxy", so keep those words. The script then does
+            // not start the service, because that would stop the traffic that the attached data path still forwards.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

@@ -158,7 +158,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
         return line;
     }
 
-    /** Runs the command. Rejects unknown commands itself, because picocli ignores them with --help or --version. */
+    /** Runs the command. Checks for unknown commands here, as picocli skips that check with --help or --version. */
     private static int execute(ParseResult parsed) {
         List<String> unknown = parsed.unmatched().stream()
                 .filter(word -> !CommandFirst.isBuiltIn(word))

@@ -291,8 +291,8 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Builds this host's setup from the {@code weir setup} options of the node that invited it into the cluster.
-     * Returns empty for a third VRRP node, because setup can configure keepalived for only two nodes.
+     * Builds this host's setup when it joins a cluster. {@code options} are the inviting node's {@code weir setup}
+     * options. Returns empty for a third VRRP node, because setup can configure keepalived for only two nodes.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();

@@ -50,8 +50,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's text with its allow and deny lists, for a backup. Control characters between EDN tokens
-     * become spaces. Otherwise the CLI would print them as Unicode escapes, which EDN accepts only inside strings.
+     * Returns a revision's text with its allow and deny lists, for a backup. Replaces control characters between EDN
+     * tokens with spaces. The CLI would print them as Unicode escapes, which are invalid in EDN outside of strings.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

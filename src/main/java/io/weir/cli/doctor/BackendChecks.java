@@ -97,8 +97,8 @@ public final class BackendChecks {
     }
 
     /**
-     * Reports each direct server return backend that answers ARP requests for the VIP. Such answers make clients bypass
-     * Weir. Needs CAP_NET_RAW.
+     * Reports each direct server return (DSR) backend that answers ARP requests for the VIP. Clients that get such an
+     * answer bypass Weir. Needs CAP_NET_RAW.
      */
     public List<Finding> arpForVips() {
         Map<List<Object>, Set<Long>> known = new HashMap<>();

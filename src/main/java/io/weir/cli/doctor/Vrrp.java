@@ -31,7 +31,7 @@ public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
         return !roles.isEmpty() && roles.values().stream().allMatch(VipRole.Backup.class::isInstance);
     }
 
-    /** Whether this node is a VRRP standby for the proxy: it lacks the proxy's VIP, or is not master anywhere. */
+    /** Whether this node is a VRRP standby for the proxy: it lacks the VIP, or is master of no VRRP instance. */
     boolean standsBy(Proxy proxy, List<Held> addresses) {
         boolean lacksVip = proxy.listen()
                 .address()

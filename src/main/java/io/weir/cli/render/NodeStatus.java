@@ -73,7 +73,7 @@ public record NodeStatus(
                             "this node is the backup: the traffic is on the other node, so run this command there");
         } catch (CommandFailure failed) {
             if (failed.exitCode() == ExitCode.UNREACHABLE) {
-                throw failed; // fail now, or the command's next request would wait for the same timeout
+                throw failed; // fail now, to avoid waiting for the same timeout again in the next request
             }
             return Optional.empty(); // the command's next request will hit the same error and report it
         }
@@ -134,7 +134,7 @@ public record NodeStatus(
         node.interfaces().stream()
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
-        // Warn if this node has no live peers. No other warning covers peers that were shut down cleanly.
+        // Warn if this node has no live peers. If they were all shut down cleanly, no other warning would show that.
         ClusterView peers = ViewReader.read(cluster, ClusterView.class);
         if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(

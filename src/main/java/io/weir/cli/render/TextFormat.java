@@ -47,7 +47,7 @@ public final class TextFormat {
         return millis.map(TextFormat::duration).orElse("-");
     }
 
-    /** Returns the constant's name in the admin API, or "?" for null (a value that only a newer node knows). */
+    /** Returns the constant's name in the admin API. Null stands for a value from a newer node, and gives "?". */
     public static String word(@Nullable Enum<?> constant) {
         return constant == null ? "?" : ViewJson.kebab(constant);
     }

@@ -62,7 +62,7 @@ public final class SetupFiles {
         this(etc, setup.configuration(), Optional.of(setup), Optional.empty(), serviceGroup);
     }
 
-    /** Prepares the files for joining a cluster. If {@code setup} is empty, keepalived and BIRD get no files. */
+    /** Prepares the files for joining a cluster. If {@code setup} is empty, omits those for keepalived and BIRD. */
     public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
         this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }
@@ -115,7 +115,7 @@ public final class SetupFiles {
         return this;
     }
 
-    /** Whether the service's group cannot read the keyring, as happens when root copies it from another host. */
+    /** Whether the keyring is unreadable for the service's group, for example after root copied the file here. */
     private static boolean isKeyringDenied(Path file, String serviceGroup) {
         try {
             GroupPrincipal group =

@@ -14,9 +14,9 @@ import java.util.stream.IntStream;
  * byte), the link kind (1), the number of keys (1), a nonce (32), and the key ids (8 each) in order of preference.
  * Without keys, the connection is not encrypted.
  *
- * <p>Nodes of version 1 reject any other format, so newer nodes announce their version inside the nonce, which version
- * 1 does not interpret. Such a nonce ends with the text {@code version} and the version number (1 byte). The other node
- * answers with the newest version that both nodes support.
+ * <p>Nodes of protocol version 1 reject any other format, but do not interpret the nonce. So a newer node announces its
+ * version inside the nonce, whose last bytes are the text {@code version} and the version number (1 byte). The other
+ * node answers with the newest version that both nodes support.
  */
 record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 

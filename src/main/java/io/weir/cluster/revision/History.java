@@ -93,8 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node creates its initial revision again, from the same file. If an operator has already
-        // acknowledged that the original was discarded, do not report the new copy as lost.
+        // A reinstalled node recreates its initial revision from the same file. If the first copy of that revision was
+        // discarded, and an operator has acknowledged the loss, do not report the second copy as lost.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -114,9 +114,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a node's initial revision equals a revision of the winning branch, except for the embedded allow and deny
-     * lists. A reinstalled node may embed newer lists, and older versions of Weir embed none. Different lists count as
-     * a real difference only if the winning branch has a single revision, and both revisions embed lists.
+     * Whether a node's initial revision matches a revision in {@code chain} when the embedded allow and deny lists are
+     * ignored. They are ignored because a reinstalled node may embed newer lists, and older Weir versions embed none.
+     * Always false if {@code chain} has just one revision, and both that revision and {@code first} embed lists.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
@@ -125,12 +125,12 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a revision may be an ancestor of the winning branch. Parent links cannot always prove this, because the
-     * revisions in between may have been damaged or pruned while a node was offline. So a revision is assumed to be an
-     * ancestor if its number is lower than all numbers in the branch.
+     * Whether a revision may be an ancestor of {@code chain}, the branch of the history that all nodes run. Parent
+     * links cannot always show this, because revisions may have been damaged or pruned while a node was offline. So any
+     * revision whose number is lower than all numbers in the branch counts as an ancestor.
      *
-     * <p>There is one exception once the branch has reached its maximum length. A revision that has a parent is then
-     * not an ancestor if it was created later than the branch's oldest revision.
+     * <p>Once the branch is long enough to be pruned, the revision must also be no newer than the branch's oldest
+     * revision. An initial revision (one without a parent) need not meet this second condition.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();

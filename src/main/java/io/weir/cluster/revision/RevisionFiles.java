@@ -135,7 +135,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Writes a revision to a temporary file. Errors are ignored for a rollback, which must work on a full disk. */
+    /** Writes a revision to a temporary file. A rollback must work even on a full disk, so its errors are ignored. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {

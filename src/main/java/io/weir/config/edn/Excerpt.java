@@ -16,7 +16,7 @@ public final class Excerpt {
         return message(String.valueOf(refused.getMessage()));
     }
 
-    /** Shortens a whole error message, for which the length limit is higher than for a quoted value. */
+    /** Shortens a whole error message. Messages may be longer than quoted values. */
     static String message(String text) {
         return of(text, MAX_MESSAGE);
     }

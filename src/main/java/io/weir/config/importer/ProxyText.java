@@ -124,7 +124,7 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether a server pool has no server in some client's address family. Host names count as IPv4-only. */
+    /** Whether any pool lacks a server in an address family that clients may use. Host names count as IPv4-only. */
     private boolean needsOtherFamily() {
         return Stream.concat(
                         service.listeners().stream().map(ImportedListener::address),
@@ -143,7 +143,7 @@ final class ProxyText {
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
-                // Skip servers of the other address family. Source NAT still hides the client's address from them.
+                // Skip servers in another address family than the listeners: they never see the client's address.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -187,8 +187,8 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. The imported load balancer may have listened on only IPv4 or only IPv6, but
-     * Weir's {@code :local} address covers both. The extra family is denied if its clients could reach a server.
+     * Returns the prefixes for :deny. Weir's {@code :local} address covers IPv4 and IPv6. If the imported load balancer
+     * listened on only one family, clients of the other family are denied too, in case they could reach a server.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -201,7 +201,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny all clients of the unwanted address family. With an :allow list, only the listed ones need denying.
+        // Deny the whole unwanted address family. If there is an :allow list, deny only its prefixes of that family.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -238,7 +238,7 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // In Weir, ":session-persistence true" affects only the default targets, so only the default pool decides it.
+        // Weir's ":session-persistence true" applies only to the default targets, so derive it from the default pool.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",
@@ -274,7 +274,10 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** Writes an :allow or :deny list. If an input file has the same prefixes, refers to it, so later edits apply. */
+    /**
+     * Writes an :allow or :deny list. If an input file has exactly these prefixes, writes a reference to that file
+     * instead, so that later edits of the file take effect.
+     */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;

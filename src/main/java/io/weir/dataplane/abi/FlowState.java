@@ -29,7 +29,7 @@ public enum FlowState {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /** Whether the flow counts as half open and may be evicted. GUEST flows do, as the table had no room for them. */
+    /** Whether the flow is half open and may be evicted. Includes GUEST flows: validated, but the table was full. */
     public boolean isHalfOpen() {
         return switch (this) {
             case SYN_SENT,

@@ -54,14 +54,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the hash table of NAT source ports. It depends only on the flow table's size,
-     * because the two tables are recreated together. The minimum holds the TIME-WAIT ports of one busy target.
+     * Returns the number of buckets in the hash table of NAT source ports. This depends only on the flow table's size,
+     * because both tables are recreated together. Even the smallest table has room for a busy target's TIME-WAIT ports.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** Returns the number of flows above which new UDP and DSR flows stay evictable, as their source may be forged. */
+    /** Above this number of flows, new UDP and DSR flows can be evicted, because their source address may be forged. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

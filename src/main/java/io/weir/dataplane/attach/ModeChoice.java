@@ -32,7 +32,8 @@ public final class ModeChoice {
 
     /**
      * @param wanted the configured attachment mode
-     * @param hasMembers whether a bond has NICs. An empty bond gets TC, because XDP would bar NICs without XDP support
+     * @param hasMembers whether a bond has member NICs. An empty bond gets TC, because NICs without XDP support cannot
+     *     join a bond that has an XDP program
      * @return the mode and why it was chosen; the driver may still refuse {@code NATIVE}
      * @throws DataplaneException if the interface does not carry Ethernet frames
      */
@@ -43,7 +44,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // TC on lo is not the user's choice: Weir attaches there for local clients. So give a different reason.
+        // Weir itself attaches to lo with TC, for local clients. So the reason must not say that the user chose TC.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }
@@ -93,7 +94,6 @@ public final class ModeChoice {
                 .toList();
     }
 
-    /** Returns a TC attachment whose reason says that the driver refused XDP. */
     static Attachment refused(Optional<String> driver, String refusal) {
         return new Attachment(
                 XdpMode.TC, "the driver" + driver.map(name -> " " + name).orElse("") + " refused XDP: " + refusal);

@@ -49,12 +49,12 @@ record FlowEndpoints(MemorySegment struct) {
         return new Flow.Peer(Addresses.read(struct, address, family), port.getInt(struct));
     }
 
-    /** Reads a reason code. {@code field} belongs to a larger C struct that begins with this {@code flow_ends}. */
+    /** Reads a reason code from {@code field} of the enclosing C struct, whose first member is this one. */
     Optional<Reason> reason(Field field) {
         return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
     }
 
-    /** Converts a monotonic timestamp to wall-clock time. {@code field} is in the C struct around this one. */
+    /** Reads a monotonic timestamp from {@code field} of the enclosing C struct, and converts it to wall-clock time. */
     Instant time(Field field) {
         return Instant.now().plusNanos(field.get(struct) - System.nanoTime());
     }

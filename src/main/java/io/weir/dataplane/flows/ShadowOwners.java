@@ -98,8 +98,8 @@ final class ShadowOwners {
     }
 
     /**
-     * Stores the id of the peer's flow table. Does nothing if the peer cannot get a number because all are taken. In
-     * that case, none of the peer's flows are stored either.
+     * Stores the id of the peer's flow table under the peer's number (see {@link #number}). Does nothing if all peer
+     * numbers are taken; none of the peer's flows are stored in that case either.
      */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));

@@ -72,7 +72,7 @@ public final class Counters implements DataPathCounts {
         }
     }
 
-    /** The statistics of the BPF timer that removes expired flows. They start when the BPF map is created. */
+    /** The statistics of the BPF timer that removes expired flows. Totals count from the creation of its BPF map. */
     public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
 
     /** Returns how many packets needed special handling, by reason. Reasons with a count of 0 are omitted. */
@@ -121,7 +121,6 @@ public final class Counters implements DataPathCounts {
         read(map, indices, (index, value) -> visitor.accept(index, counts(map, value, open[index])));
     }
 
-    /** Calls the visitor once per target and CPU, with the target's index and that CPU's counters. */
     private void forEachCpu(Set<Integer> indices, BiConsumer<Integer, MemorySegment> visitor) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
         read(map, indices, (index, value) -> {
@@ -232,7 +231,7 @@ public final class Counters implements DataPathCounts {
         return counts;
     }
 
-    /** Returns the traffic per proxy and target. It is split over two BPF maps; see count_traffic() in bpf/. */
+    /** Returns the traffic per proxy and target, summed from two BPF maps; see count_traffic() in bpf/flow/counts.h. */
     @Override
     public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         Map<Place, Traffic> traffic = new HashMap<>();
@@ -345,7 +344,7 @@ public final class Counters implements DataPathCounts {
                 .sum();
     }
 
-    /** Counts the failure or trace reports lost to a rate limit or a full ring buffer; see enum budget_number. */
+    /** Returns how many reports of one kind (enum budget_number) were lost to a rate limit or a full ring buffer. */
     public long omitted(int budget) {
         BpfMap map = maps.apply(MapShape.OMITTED);
         return sum(map, map.get(budget));

@@ -38,7 +38,7 @@ public final class HostTables {
     private final BpfMap addresses;
     private final BpfMap settings;
 
-    /** XDP redirects to a NIC are suspended until this {@link System#nanoTime}, because the NIC refused frames. */
+    /** A NIC refused XDP frames, so redirects to it are suspended. {@code until} is a {@link System#nanoTime} value. */
     private record Refusal(long until, int times) {}
 
     public HostTables(Function<String, BpfMap> maps) {

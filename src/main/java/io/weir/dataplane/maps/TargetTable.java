@@ -91,7 +91,6 @@ public final class TargetTable {
         return found;
     }
 
-    /** Decodes an element of the map {@code targets}. Returns empty if the element is unused. */
     private static Optional<Endpoint> endpoint(MemorySegment value) {
         int family = Target.FAMILY.getInt(value);
         if (family == 0) {

@@ -27,7 +27,7 @@ public sealed interface Write {
 
     record RemoveSniRoute(Image.SniKey key) implements Write {}
 
-    /** Records how a TCP or UDP port is used, as PORT_* bits (see bpf/abi/service.h). 0 means that it is unused. */
+    /** Records how a TCP or UDP port is used, as PORT_* bits (see bpf/abi/service.h). An unused port has no bits. */
     record PutPort(int port, int bits) implements Write {}
 
     record PutParameters(Image.Parameters parameters) implements Write {}

@@ -151,7 +151,7 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            // Wake the threads that wait for a snapshot only now, so that those waiting for a command run first.
+            // Wake the threads that await a snapshot last, so that threads that await a command's result run first.
             publisher.wake();
         }
         return taken;

@@ -27,7 +27,7 @@ final class TargetNumbers {
     private final Set<Integer> changed = new LinkedHashSet<>();
     private final Set<Integer> changedPorts = new LinkedHashSet<>();
 
-    /** @param inMaps the indices in use in the BPF maps; they are not assigned again, even if not in {@code before} */
+    /** @param inMaps the target indices that the BPF maps still use; none of them is given to a new target */
     TargetNumbers(Ids.Targets before, Set<Integer> inMaps) {
         targets = before.ids().edit();
         endpoints = before.endpoints().edit();
@@ -129,7 +129,7 @@ final class TargetNumbers {
         return changed;
     }
 
-    /** Returns the ports that have gained or lost a target in this update. */
+    /** Returns the port numbers for which this update has added or removed a target. */
     Set<Integer> changedPorts() {
         return changedPorts;
     }

@@ -17,7 +17,6 @@ final class UseCounts {
         return number < counts.length ? counts[number] : 0;
     }
 
-    /** Adds {@code more}, which may be negative, to a reference count, and returns the new count. */
     int add(int number, int more) {
         if (number >= counts.length) {
             counts = Arrays.copyOf(counts, Math.max(number + 1, counts.length * 2));

@@ -40,7 +40,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Returns one problem for each forwarding sysctl that is off. On a stacked device, such as a macvlan, the problem
+     * Returns one problem for each forwarding sysctl that is off. The sysctl of a stacked device, such as a macvlan,
      * does not affect the node's readiness, because the data path forwards most packets before they reach the device.
      *
      * @param families the address families of the targets on other hosts
@@ -64,7 +64,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                 .toList();
     }
 
-    /** Returns the first forwarding sysctl that is 0. IPv6 checks {@code conf/all} first, as it sets the others. */
+    /** Returns the first forwarding sysctl that is 0. For IPv6, {@code conf/all} comes first, as it sets the others. */
     private Stream<String> off(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")

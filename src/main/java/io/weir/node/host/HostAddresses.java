@@ -100,9 +100,9 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     }
 
     /**
-     * Whether a packet with this source address can only come from this host. The address cannot be spoofed, because
-     * the kernel drops incoming packets that have a local source address. Other containers and network namespaces on
-     * the machine do not count as this host.
+     * Whether a packet with this source address can only come from this host. Other hosts cannot spoof a local address,
+     * because the kernel drops incoming packets that have one as their source. Other containers and network namespaces
+     * on the machine do not count as this host.
      *
      * @return false if the kernel cannot be queried
      */

@@ -58,8 +58,8 @@ public final class PinLock implements AutoCloseable {
     }
 
     /**
-     * Rejects a pin path that an untrusted user owns. Any user can plant a symlink in a BPF file system, so this check
-     * must run before the path is resolved.
+     * Rejects a pin path that an untrusted user owns. Call this before following symlinks in the path, because any user
+     * can create a symlink in a BPF file system.
      */
     private static void requireOwn(Path pinPath) {
         try {
@@ -85,7 +85,7 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /** Hashes the pin path. The hash is the offset of the byte to lock, and appears in {@link RuntimeFile} names. */
+    /** Hashes the pin path. The hash selects a byte in the lock file, and is part of {@link RuntimeFile} names. */
     public static long position(Path pinPath) {
         return Hashes.crc32(Pins.canonical(pinPath).toString());
     }

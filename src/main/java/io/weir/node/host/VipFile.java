@@ -47,7 +47,7 @@ public final class VipFile {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Returns a line per address. Ignores /32 and /128 networks, which would differ between master and backup. */
+    /** Returns a line per address. Ignores the host's /32 and /128 networks, as VRRP master and backup differ there. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->

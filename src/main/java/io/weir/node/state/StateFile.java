@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file of {@link StateLines}, which is replaced atomically. The header has three lines: {@code weir-state} with the
- * version, and the two lines of {@link Origin}. The last line is {@code end}, which reveals a truncated file.
+ * version, and the two lines of {@link Origin}. The last line is {@code end}; if it is missing, the file is truncated.
  */
 final class StateFile {
 
@@ -42,8 +42,8 @@ final class StateFile {
 
         /**
          * Whether to restore the state file whose header lines are {@code earlier}. Always true if the data path is
-         * still pinned, or if the host has rebooted. If neither is the case, the operator must have detached the data
-         * path. The state is then restored only if the configuration file has the same path as before.
+         * still pinned, or if the host has rebooted. Otherwise the operator must have detached the data path, and the
+         * result is true only if the configuration file has the same path as before.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

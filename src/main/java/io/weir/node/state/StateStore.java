@@ -29,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the state of a node's targets and interfaces, and restores it in the next process before any weight is written
- * to the data path. Operator commands and circuit breakers are stored on disk. Health and recovery are stored in /run,
- * which a reboot clears. A separate thread writes the files, so that a slow disk never delays the engine.
+ * Stores the state of a node's targets and interfaces. The next process restores it before writing any weight to the
+ * data path. Operator commands and circuit breaker states are stored on disk. Health states and recovery times go to
+ * /run, which a reboot clears. A separate thread writes the files, so a slow disk never delays the engine.
  */
 public final class StateStore implements AutoCloseable {
 
@@ -39,10 +39,10 @@ public final class StateStore implements AutoCloseable {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** How long an operator's command, which has already taken effect, waits for the state files to be written. */
+    /** How long an operator's command waits for the state files to be written. The command is already in effect. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The pause after a write is this multiple of the write's duration, as writing thousands of targets is slow. */
+    /** Writing thousands of targets is slow, so each write is followed by a pause that is this many times as long. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -128,8 +128,8 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the health file now. Otherwise, after a crash, the next process would find pinned BPF maps but no
-            // state file, and would wrongly conclude that it is upgrading from an old Weir version.
+            // Create the health file now, in case this process crashes. If the next process found pinned BPF maps but
+            // no health file, it would wrongly conclude that it is upgrading from an old Weir version.
             observations.write(state);
         }
     }
@@ -166,8 +166,8 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the health file last. Drains that an upgrade inferred from the old BPF maps may be recorded only in the
-        // previous health file, so it must not be overwritten before decisions.write() has saved them.
+        // Write the health file last. The previous health file may hold the only record of the drains that an upgrade
+        // inferred from the old BPF maps. decisions.write() must save those drains before the file is overwritten.
         observations.write(StoredState.observations(state));
     }
 

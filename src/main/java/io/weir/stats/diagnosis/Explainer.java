@@ -120,8 +120,8 @@ final class Explainer {
     }
 
     /**
-     * Whether the connection would be refused. If the user gave no client port, several targets may be possible, and
-     * the prediction names just one. The result is then true only if the reason for refusal applies to all targets.
+     * Whether the connection would be refused. If the user gave no client port, the connection could go to any of
+     * several targets. In that case, returns true only if the reason for refusal applies to all targets.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1

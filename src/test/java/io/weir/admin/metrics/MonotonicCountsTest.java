@@ -33,7 +33,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void an_exported_metric_keeps_its_value_when_another_bpf_counter_starts_to_feed_it() {
+    void a_metric_continues_from_its_last_value_when_its_bpf_counter_is_replaced() {
         settle(Map.of(1, row(5, 50)));
         assertThat(counts.settle(Map.of())).isEmpty();
         assertThat(counts.settle(Map.of("other", Map.of(1, row(9, 9)))).get("other"))
@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void the_value_of_a_removed_metric_is_forgotten_after_more_than_16384_other_metrics_are_removed() {
+    void values_are_remembered_only_for_the_last_16384_removed_metrics() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));

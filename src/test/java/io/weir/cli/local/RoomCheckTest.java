@@ -91,7 +91,7 @@ class RoomCheckTest {
     }
 
     @Test
-    void a_target_group_needs_no_space_in_a_full_bpf_map_if_it_can_share_an_existing_maglev_table() throws IOException {
+    void a_route_that_reuses_an_existing_maglev_table_is_accepted_even_if_the_bpf_map_is_full() throws IOException {
         String refusal = catchThrowableOfType(CommandFailure.class, () -> program.check(file(6000, PAIR)))
                 .problems()
                 .getFirst();

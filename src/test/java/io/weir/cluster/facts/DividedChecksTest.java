@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void if_nodes_divide_the_health_checks_a_healthy_result_is_sent_to_the_peers_once() {
+    void a_healthy_result_is_sent_to_the_peers_once_if_the_nodes_divide_the_health_checks() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(0));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));
@@ -154,7 +154,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void an_initial_healthy_report_from_a_peer_does_not_override_a_local_failure() {
+    void a_peers_first_healthy_result_does_not_override_a_failed_check_on_this_node() {
         FactExchange exchange = exchange(SHARING);
         exchange.decided(List.of(new Decision.Checked(TARGET, false, "timeout")), at(1));
         exchange.received(

@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void with_a_long_report_interval_a_drain_waits_two_intervals_for_the_connection_count_of_a_dead_peer() {
+    void a_drain_waits_two_report_intervals_for_a_dead_peer_if_the_interval_is_long() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
@@ -125,7 +125,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_restored_at_startup_is_cancelled_by_a_peers_undrain_even_if_the_undrain_is_older() {
+    void even_an_old_undrain_from_a_peer_cancels_a_drain_that_was_restored_at_startup() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

@@ -82,7 +82,8 @@ final class Pair {
     }
 
     /**
-     * Runs one side of a handshake on a new thread. If the handshake fails, closes {@code out} like a closed socket.
+     * Runs one side of a handshake on a new thread. If the handshake fails, closes {@code out}, so that the other side
+     * sees a closed connection.
      */
     static CompletableFuture<Session> async(OutputStream out, Work work) {
         CompletableFuture<Session> done = new CompletableFuture<>();

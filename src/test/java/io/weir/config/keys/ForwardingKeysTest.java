@@ -50,7 +50,7 @@ class ForwardingKeysTest {
         :address '192.0.2.80'                    | V4 | :cross-family true :source-routes [{:source '10.1.0.0/16' :target V6}]
         :address '192.0.2.80'                    | V4 | :cross-family true :sni-routes [{:sni-hostname 'a.example' :target V6}]
         """)
-    void ipv4_ipv6_translation_is_on_if_requested_or_if_a_VIP_has_no_default_target_of_its_address_family(
+    void ipv4_ipv6_translation_is_on_if_requested_or_if_a_VIP_needs_it_to_reach_a_default_target(
             String listen, String targets, String keys) {
         assertThat(options(file(listen, targets, FULL_NAT + keys), Protocol.TCP).flags())
                 .contains(Flag.CROSS_FAMILY);
@@ -104,7 +104,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void the_first_VIP_of_each_family_is_passed_to_the_data_path_for_use_as_a_NAT_source_address() {
+    void the_data_path_gets_the_first_VIP_of_each_family_as_a_possible_NAT_source() {
         ConfigFile file = file(":addresses ['2001:db8::80' '192.0.2.81' '192.0.2.80']", "V4", FULL_NAT);
 
         assertThat(options(file, Protocol.TCP).vips())

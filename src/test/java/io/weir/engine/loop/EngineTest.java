@@ -136,7 +136,7 @@ class EngineTest {
     }
 
     @Test
-    void once_the_bpf_map_for_maglev_tables_is_half_full_new_tables_get_fewer_slots() {
+    void new_maglev_tables_get_fewer_slots_once_their_bpf_map_is_half_full() {
         rig.links("eth0=2");
         String[] proxies = new String[520];
         for (int i = 0; i < proxies.length; i++) {

@@ -52,7 +52,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void a_nearly_full_slot_array_has_room_only_for_a_single_slot_lookup_table() {
+    void with_one_free_slot_left_only_a_lookup_table_of_size_one_fits() {
         space.take(new Slice(0, SliceSpace.CAPACITY - 1));
 
         assertThat(space.allows(251)).isFalse();

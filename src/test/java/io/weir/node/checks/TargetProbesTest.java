@@ -112,7 +112,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_error_type_and_not_the_message_decides_whether_a_failed_check_is_blamed_on_this_host() throws Exception {
+    void a_failed_check_is_classified_as_a_local_fault_by_its_error_type_and_not_by_its_message() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
         HealthTrack unhealthy =

@@ -130,7 +130,7 @@ class ConnectionPagesTest {
         });
     }
 
-    /** Returns a random endpoint built from the values -1, 0 and 1, to catch code that compares them as signed. */
+    /** Returns a random endpoint made of the values -1, 0 and 1. The value -1 exposes signed comparisons. */
     private static Flow.Peer peer(RandomGenerator random, boolean v6) {
         IpAddress address = v6
                 ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))
@@ -163,7 +163,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void two_clients_paging_with_identical_cursors_cause_only_two_flow_table_scans() {
+    void requesting_every_page_of_connections_twice_needs_only_two_flow_table_scans() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

@@ -38,7 +38,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_peer_with_missing_replicas_is_reported_only_while_the_peer_is_in_service() {
+    void a_peer_that_lacks_copies_of_this_nodes_flows_is_reported_only_while_it_is_in_service() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
         Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
 

@@ -97,7 +97,7 @@ class ModelTest {
         path.install(setup);
         Model model = new Model(setup, room);
         boolean xdp = random.nextBoolean();
-        int tellers = random.nextInt(3) * 10; // the relative frequency of flow reports from peers
+        int tellers = random.nextInt(3) * 10; // the percentage of steps in which a peer reports a flow
         List.of(PeerFlows.PEER, PeerFlows.OTHER_PEER)
                 .forEach(peer -> path.shadows().put(peer, List.of()));
         Counters before = path.counters();

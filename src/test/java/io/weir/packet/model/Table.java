@@ -108,7 +108,7 @@ final class Table {
         turn(flow);
     }
 
-    /** Makes a half-open flow the last candidate for eviction. A flow in any other state is never evicted. */
+    /** Marks a half-open flow as the most recently used, so that it is evicted last. Other flows are never evicted. */
     void turn(Flow flow) {
         flow.turn = flow.isIn(Flow.HALF_OPEN) ? ++turns : 0;
     }

@@ -66,8 +66,8 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            // A data segment cannot answer a SYN, so this packet belongs to another connection. The real data path
-            // concludes the same from an ACK without data. The model omits that case, because no test triggers it.
+            // A data segment cannot answer a SYN, so this packet belongs to another connection. The real data path also
+            // treats an ACK without data this way. The model does not, because no test sends such an ACK.
             half.another = true;
             return null;
         }
