@@ -55,8 +55,7 @@ class BgpTest {
 
     @Test
     @Order(1)
-    void full_NAT_connections_survive_a_standby_and_a_node_failure_if_bgp_routes_the_NAT_addresses()
-            throws Exception {
+    void full_NAT_connections_survive_a_standby_and_a_node_failure_if_bgp_routes_the_NAT_addresses() throws Exception {
         RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
         pair = cluster;
         try (CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {

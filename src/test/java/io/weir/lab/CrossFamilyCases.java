@@ -132,8 +132,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_listener_without_a_vip_needs_the_cross_family_option_to_translate_ipv6_to_ipv4()
-            throws IOException {
+    void a_listener_without_a_vip_needs_the_cross_family_option_to_translate_ipv6_to_ipv4() throws IOException {
         assertThat(seen(Office.BALANCER.v6(), CROSSING))
                 .extracting(Seen::server)
                 .containsOnly("near");

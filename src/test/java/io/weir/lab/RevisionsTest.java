@@ -238,8 +238,7 @@ class RevisionsTest {
 
     @Test
     @Order(9)
-    void an_automatic_rollback_succeeds_even_if_a_restored_host_name_no_longer_resolves()
-            throws IOException {
+    void an_automatic_rollback_succeeds_even_if_a_restored_host_name_no_longer_resolves() throws IOException {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 gone.test\n");
         assertThat(apply(PROXIES.replace("192.0.2.21:80", "gone.test:80"), "")).contains("active on 2 nodes");
         Files.writeString(lab.file("hosts"), hostsFile);
