@@ -308,8 +308,8 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 
 /*
  * The fast path's version of port_reserve(). It compares only the port numbers in the slots, and not the addresses of
- * their flows. It therefore succeeds only if no slot of the set has this port, or if the only slot with this port is
- * vacant. Otherwise it returns NO_SLOT.
+ * their flows. It therefore succeeds only if no slot of the set has this port, or if only one slot has this port and no
+ * flow uses that slot any more. Otherwise it returns NO_SLOT.
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {

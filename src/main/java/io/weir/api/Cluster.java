@@ -25,7 +25,7 @@ public interface Cluster {
         return status().behind();
     }
 
-    /** Returns a node's display name: its configured ID, or else its host name, plus its ID if that is ambiguous. */
+    /** Returns a node's configured ID, or else its host name. If nodes share a host name, their IDs are added. */
     default String nameOf(NodeId node) {
         return node.name();
     }

@@ -214,7 +214,7 @@ class LocalClientsTest {
 
     @Test
     @Order(12)
-    void a_listener_on_lo_without_the_local_clients_option_does_not_serve_the_rest_of_an_assigned_subnet()
+    void without_local_clients_a_listener_on_lo_does_not_serve_other_addresses_in_the_subnet_of_lo()
             throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));

@@ -217,7 +217,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_nat_flow_closes_if_a_peer_reports_its_last_fin_after_the_takeover(Family family) {
+    void a_full_nat_flow_that_was_taken_over_closes_when_a_peer_reports_the_second_fin(Family family) {
         runReplicating(family, story -> {
             FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN);
 

@@ -45,8 +45,8 @@ public interface RevisionStore {
     boolean repair();
 
     /**
-     * Lists the configuration revisions that the node may start with, best first. The list goes back beyond the
-     * revision that ran last only for a rollback, when an operator has not confirmed the newest revision in time.
+     * Lists the configuration revisions that the node may start with, best first. A revision older than the one
+     * that ran last is listed only if the operator has not confirmed the newest revision in time.
      */
     default List<Header> candidates(long wall) {
         History history = history();

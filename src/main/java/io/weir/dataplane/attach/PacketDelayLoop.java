@@ -90,7 +90,7 @@ public final class PacketDelayLoop {
         }
     }
 
-    /** Tells the data path which interface delays packets. For fragments, also resets the count of queued packets. */
+    /** Tells the data path which interface delays packets. A loop for IP fragments also gets an empty queue. */
     private void publish(int interfaceIndex) {
         first = interfaceIndex;
         if (use == Use.TICK) {

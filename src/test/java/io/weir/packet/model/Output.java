@@ -35,7 +35,7 @@ final class Output {
     }
 
     /**
-     * Whether a reply is sent on untranslated, so that a peer node translates it. This happens if the reply comes from
+     * Whether a reply is forwarded without NAT, so that a peer node translates it. This happens if the reply comes from
      * a server on this host, the peer owns the flow, and the reply is routed to the peer. The real data path also
      * checks whether this host has the VIP, but in these tests the host never has it.
      */
