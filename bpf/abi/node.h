@@ -129,7 +129,7 @@ struct settings {
 	/*
 	 * The number of flows at which the table counts as nearly full. Two counts are compared with it:
 	 *
-	 * - If the count of all flows reaches it, no more UDP or DSR (direct server return) flows are added.
+	 * - If the count of all flows reaches it, no more UDP or DSR (direct server return) flows are confirmed.
 	 * - If the count of non-DSR TCP flows reaches it, a client's RST makes its flow expire soon. Normally the flow
 	 *   is kept, because the RST may be forged.
 	 */

@@ -73,7 +73,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return status;
     }
 
-    /** Returns the number of frames received from peers in the initial sync of flows. It stops growing afterwards. */
+    /** Returns a frame count that grows only while the initial sync of some peer's flows is pending or running. */
     public long progress() {
         return progress;
     }

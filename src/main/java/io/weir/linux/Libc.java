@@ -87,7 +87,7 @@ public final class Libc {
         return address.reinterpret(bytes, arena, mapped -> MUNMAP.callErrno(mapped, bytes));
     }
 
-    /** Calls setns(2), which affects only the calling thread. */
+    /** Moves only the calling thread into a network namespace, with setns(2). */
     public static void enterNetworkNamespace(String path) {
         try (Arena arena = Arena.ofConfined();
                 Descriptor file = new Descriptor(

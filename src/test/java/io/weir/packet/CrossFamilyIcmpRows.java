@@ -91,7 +91,8 @@ final class CrossFamilyIcmpRows {
         all.add(maps(1, 4, 0, 3, 3, 0));
         IntStream.of(5, 6, 255).forEach(code -> all.add(drops(1, code, 0)));
         all.add(maps(2, 0, 1400, 3, 4, 1380));
-        IntStream.of(0, 1279, 1280).forEach(mtu -> all.add(maps(2, 0, mtu, 3, 4, 1260))); // the minimum MTU is 1280
+        // The minimum IPv6 MTU is 1280 (RFC 8201 section 4).
+        IntStream.of(0, 1279, 1280).forEach(mtu -> all.add(maps(2, 0, mtu, 3, 4, 1260)));
         all.add(maps(2, 0, 0x10000 + 600, 3, 4, 0xffff - 20));
         IntStream.of(0, 1).forEach(code -> all.add(maps(3, code, 0, 11, code, 0)));
         for (int pointer = 0; pointer <= 40; pointer++) {

@@ -25,7 +25,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Visits the histogram of each target in {@code present}, and discards the histograms of all other targets. */
+    /** Visits the histograms of the targets in {@code present}, in its order. Discards those of all other targets. */
     void forEach(Set<ProxyTarget> present, BiConsumer<ProxyTarget, Histogram> visitor) {
         targets.keySet().retainAll(present);
         present.forEach(

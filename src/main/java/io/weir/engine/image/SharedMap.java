@@ -42,7 +42,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return edit.done();
     }
 
-    /** Returns a subset of {@code map} that contains at least all entries that differ from {@code other}. */
+    /** Returns at least the entries of {@code map} that differ from {@code other}. Skips the pieces that both share. */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();

@@ -47,7 +47,7 @@ public final class VipFile {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Returns a line per address. Ignores the host's /32 and /128 networks, as VRRP master and backup differ there. */
+    /** The lines must be equal on all nodes, so this ignores /32 and /128 networks: only the VRRP master has them. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->
