@@ -17,8 +17,8 @@
  */
 #define OTHER_SLOTS 128
 /*
- * The number of a target group's members to try if the selected target and all targets in the next Maglev slots are on
- * the client's own host. No host has this many targets in one group, so one of the members is on another host.
+ * The number of targets to try from the group's member list if the Maglev slots yield no usable target. This is enough,
+ * because no group has this many targets on the client's own host.
  */
 #define OTHER_MEMBERS 16
 
@@ -53,9 +53,8 @@ __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Selects another target when the hash has selected a target on the client's own host. The search continues with the
- * next slots of the Maglev table, so that all nodes choose the same alternative. If those slots also belong to the
- * client's host, the group's targets are tried in order.
+ * Finds a replacement for a selected target that is on the client's own host. Tries the targets in the next Maglev
+ * slots first, and then those in the group's member list. The order is fixed, so all nodes find the same replacement.
  */
 __noinline int select_other_than_client(struct scratch *scratch)
 {

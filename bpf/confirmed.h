@@ -18,9 +18,8 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether XDP must leave the packet to TC, because the NIC may have stripped a VLAN tag that only TC can still see.
- * This matters only for packets that can change a flow's state. Weir trusts such a packet only if it arrived on the
- * expected interface, and without the tag, XDP cannot tell which VLAN interface that was.
+ * Whether XDP must leave the packet to TC. A packet may change a flow's state only if it arrived on the expected
+ * interface. XDP cannot check this if the NIC may have stripped a VLAN tag, because only TC still sees the tag.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
@@ -35,18 +34,16 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 }
 
 /*
- * Handles a packet without SYN, FIN or RST by updating flow->seen, at most once a second. Each update also clears the
- * flag FLOW_RESET, which an earlier RST may have set. The flag is obsolete because traffic continues a second after the
- * RST: either the RST was forged, or a new connection has begun.
+ * Updates flow->seen, at most once a second, for a packet without SYN, FIN or RST. Also clears FLOW_RESET: if traffic
+ * continues a second after an RST, either the RST was forged or a new connection has begun.
  */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
-		 * This is the flow's first packet since the flow was taken over from a peer. Until now, FLOW_PROMOTED
-		 * has kept the expiry timer from resetting the connection as idle. Update flow->seen before clearing
-		 * the flag, or the timer could reset the connection between the two steps.
+		 * This is the first packet since this node took the flow over from a peer. Update flow->seen before
+		 * clearing FLOW_PROMOTED. Without the flag, the expiry timer resets a connection that looks idle.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
@@ -103,9 +100,8 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 }
 
 /*
- * Whether a new connection from this flow's client port must go through target selection instead of reusing the flow's
- * target. This is so if the flow ended with an RST, and reusing its target would bypass round robin, connection limits
- * or retries.
+ * Whether a client that reconnects from the same port after an RST needs a newly selected target. Reusing the old
+ * target would bypass round robin, connection limits or retries.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -134,9 +130,9 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 /*
  * Handles a SYN that matches a confirmed flow. If the target has closed the flow, the SYN starts a new flow.
  *
- * Otherwise the old connection may be alive and the SYN may be forged. So the SYN must not end the flow or change its
- * target. If that target still accepts new connections, the SYN is forwarded to it. If not, the SYN opens a second,
- * half-open flow. The second flow replaces the old one only after its handshake; see yield_to_newer_flow().
+ * Otherwise the SYN may be forged, so it must not end the flow or change its target. Either the SYN is forwarded to the
+ * same target, or it opens a second, half-open flow; syn_opens_second_flow() decides. The second flow replaces the old
+ * one only after its handshake; see yield_to_newer_flow().
  */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
@@ -147,7 +143,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* Weir's SYN proxy made this SYN itself. It retransmitted the SYN just as another CPU confirmed the flow. */
+	/* This is not a new connection: Weir's SYN proxy resent its SYN just as another CPU confirmed the flow. */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
@@ -165,9 +161,10 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * Whether a client's packet belongs to a newer connection that reuses the client port of this confirmed flow. There are
- * two side effects. If the packet completes the newer connection's handshake, the old flow ends. If the newer
- * connection's half-open record has disappeared, the old flow's flag FLOW_REOPENING is cleared.
+ * Whether a client's packet belongs to a newer connection from the same port. Also updates the old, confirmed flow:
+ *
+ * - Ends it if the packet completes the newer connection's handshake.
+ * - Clears its FLOW_REOPENING flag if the newer connection no longer has a half-open flow.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -203,12 +200,11 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a peer node forwarded this direct server return packet to the server that runs on this host. That means that
- * the VIP has moved to the peer, so this node's flow is stale. The packet must go to the local server, and must not be
- * balanced a second time.
+ * Whether a direct server return packet must go to the server on this host without being balanced. This happens after
+ * the VIP has moved to a peer: the peer has already balanced the packet, and this node's flow is stale.
  *
- * If the packet is a SYN, the stale flow is ended. Any other packet leaves the flow's timestamp unchanged, so that the
- * flow becomes idle here and the peer can take it over.
+ * A SYN ends the stale flow. Other packets do not update flow->seen, so the flow becomes idle here and the peer can
+ * take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -262,8 +258,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
  * Whether a reply belongs to a newer, half-open flow instead of this confirmed flow. Both flows exist when a client
  * reuses its port for a new connection to the same target.
  *
- * If the target has closed the old flow, every reply belongs to the newer flow. Otherwise the old connection may still
- * be alive, because the client's new SYN may have been forged. Then only a SYN-ACK or an RST belongs to the newer flow.
+ * Once the target has closed the old flow, every reply belongs to the newer flow. Until then, only a SYN-ACK or an RST
+ * does, because the new SYN may be forged and the old connection may still be alive.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -282,7 +278,7 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
  * Handles a target's SYN-ACK on a confirmed flow. There are three cases:
  *
  * - The client has connected to the target's own address and not to the VIP (flow/direct.h). The flow ends.
- * - The flow is closing. It is restarted, because the target has accepted a new connection.
+ * - The flow is closing, and the target has accepted a new connection. The flow is reused for it if possible.
  * - The flow is established. It is not changed, because the SYN-ACK may be a retransmission.
  */
 static __always_inline enum step track_syn_ack(hook_context *context, struct scratch *scratch, const struct flow *flow)
@@ -293,10 +289,7 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/*
-	 * Reuse the closing flow for the new connection. This is skipped in forwarding modes that need a separate flow
-	 * for each connection; see mode_reopens().
-	 */
+	/* Some forwarding modes need a separate flow for each connection; see mode_reopens(). */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;
@@ -305,9 +298,9 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 /*
  * Checks a target's reply on a flow that uses the PROXY protocol; see mode/proxy_guard.h.
  *
- * The handshake of this flow is complete, so a SYN-ACK usually means that the target has lost the connection. But the
- * SYN-ACK could also be a late duplicate. Therefore it only sets the flag FLOW_RESET, which a later packet from the
- * target can clear. In contrast, an RST from the target closes the flow permanently.
+ * A SYN-ACK after the handshake usually means that the target has lost the connection, but it may be a late duplicate.
+ * So a SYN-ACK only sets FLOW_RESET, which a later packet from the target can clear. An RST from the target closes the
+ * flow permanently.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

@@ -3,12 +3,13 @@
  * Handles the packets of deleted flows, as part of the main packet function balance(). A flow is deleted when Weir
  * aborts its TCP connection: on an operator's request, or because of :on-unhealthy :reset or :on-idle :reset.
  *
- * Both endpoints must be sent an RST. An RST needs exact sequence numbers, which the flow record does not store. But
- * any segment of the connection contains the sequence numbers of both directions. To make the endpoints send a segment,
- * the node sends them keepalive probes (flow/probe.h).
+ * Weir must send an RST to both the client and the target. An RST needs exact sequence numbers, which Weir does not
+ * store. So it takes them from a live segment:
  *
- * When a segment of a deleted flow arrives, output/reject.h turns it into two RSTs. One goes back to the sender. The
- * other enters balance() again and is forwarded to the other endpoint.
+ * 1. Weir sends keepalive probes to the client and the target (flow/probe.h).
+ * 2. One of them sends a segment, which contains the sequence numbers of both directions.
+ * 3. output/reject.h turns the segment into two RSTs. One goes back to the sender. The other enters balance() again,
+ *    and is forwarded to the other side.
  */
 #ifndef WEIR_DELETED_H
 #define WEIR_DELETED_H
@@ -18,18 +19,17 @@
 #include "output/next_hop.h"
 
 /*
- * How long packets from a target still count as belonging to a deleted flow. Weir sends the target keepalive probes and
- * turns the answers into RSTs, so this time must last until the final probe is answered. Later packets may belong to a
- * new connection that the client has opened directly to the target.
+ * How long a target's packets are still matched to a deleted flow. This must be long enough for the target to answer
+ * the last keepalive probe. Later packets may belong to a new connection from the client straight to the target.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a target's packet that matches a deleted flow must pass unchanged, instead of being answered with an RST.
+ * Whether to treat a packet from a target as unrelated to a deleted flow, although its addresses and ports match.
+ * An unrelated packet is not answered with an RST.
  *
- * At TC egress, most such packets pass unchanged, for two reasons. First, the egress hook cannot answer packets.
- * Second, the packet may belong to a new connection: another node may have forwarded a connection with the same client
- * address and port to a server on this host.
+ * At TC egress, most packets count as unrelated, because that hook cannot send an answer. Also, the target runs on this
+ * host, and may be replying to a new connection that another node has forwarded to it.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)

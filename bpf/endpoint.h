@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Handles a node that also runs the server or the client of a connection that a peer forwards. The node has a shadow (a
- * replica of the peer's flow) for that connection. Normally a packet that matches a shadow indicates a failover, and
- * makes the node take the connection over. The packets of the local server or client also match the shadow, but they
- * must not cause a takeover.
+ * Handles connections whose server or client runs on this host, while a peer forwards them. This host has a replica of
+ * the peer's flow (a "shadow"). A packet that matches a shadow normally means a failover, so this host takes the
+ * connection over. Packets of the local server or client match the shadow too, but must not cause a takeover.
  *
- * After the VIP has moved, a NAT flow may have its server on one node and its VIP on another. Then the node with the
- * VIP translates the requests, and the server's node translates the replies.
+ * After the VIP has moved, the server of a NAT flow may be on this host and the VIP on a peer. In that case the peer
+ * translates the requests, and this host may translate the replies.
  *
  * To find out whether this host has the VIP, this code asks the kernel's routing table. A BPF map could be out of date,
  * because the VIP can move while the Weir process is not running.
@@ -24,9 +23,9 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether a packet at egress is a local server's reply on a full-NAT flow. The reply is addressed to the flow's source
- * NAT address, and is translated only when it arrives at the node that has that address. That node is either a peer, or
- * this host, which receives the reply on its loopback interface. The caller must have filled in scratch->rewrite.
+ * Whether a packet at egress is a local server's reply on a full-NAT flow. Such a reply is not translated at egress. It
+ * first travels to the owner of the source NAT address: to a peer, or over loopback to this host. The caller must have
+ * filled in scratch->rewrite.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -51,8 +50,8 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether the flow's listener uses full NAT. The flow itself may still use plain NAT. The servers of a full-NAT
- * listener can have any gateway, so the replies of a plain NAT flow may never pass through the node that has the VIP.
+ * Whether the flow's listener uses full NAT, even if the flow itself uses plain NAT. The servers of such a listener can
+ * have any gateway, so their replies may bypass the node that has the VIP.
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
@@ -64,13 +63,12 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether this host must send out a local server's reply without applying NAT, because the node that receives the reply
- * will apply it. This is true in two cases:
+ * Whether a local server's reply must leave untranslated, because the node that receives it will apply NAT. There are
+ * two cases:
  *
- * 1. The flow uses full NAT. The reply is addressed to the source NAT address, so it reaches the node that has this
- *    address.
- * 2. The flow was replicated from the peer that has the VIP, and neither the flow nor its listener uses full NAT. The
- *    servers of a plain NAT listener have that peer as their gateway, so the reply will pass through the peer.
+ * 1. The flow uses full NAT. The reply goes to the node that has the source NAT address.
+ * 2. The flow and its listener use plain NAT, a peer has the flow and the VIP, and the reply leaves through a gateway.
+ *    Plain NAT requires that gateway to be the peer.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -88,12 +86,10 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
  * Whether a client's direct server return (DSR) packet must go to the server on this host instead of being balanced. In
  * DSR, every server has the VIP as a local address. There are two cases:
  *
- * 1. Another server of the same VIP sent the frame, as the source MAC shows. A kernel never forwards packets for its
- *    own addresses, so the frame must come from Weir on that server. Weir has then already chosen this host as the
- *    target.
- *
- * 2. A client on this host uses the VIP as its source address. The replies are then addressed to the VIP, so a server
- *    on any other host would deliver them locally, and they would never reach the client.
+ * 1. Weir on another server has already balanced the packet to this host. The source MAC shows this: it belongs to a
+ *    server of the same VIP, whose kernel would never forward a packet for its own address.
+ * 2. A client on this host uses the VIP as its source address. A server on another host would send the replies to the
+ *    VIP, that is, to itself.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {

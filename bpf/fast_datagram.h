@@ -3,9 +3,9 @@
  * The XDP fast path for a :per-datagram listener, which picks a target for each UDP datagram; see open_datagram.h.
  * These datagrams belong to no established flow, so this path skips the flow lookup and its cache misses.
  *
- * A client's socket may still have an old flow from before :per-datagram was enabled. In full NAT and direct server
- * return, the old flow gets no more packets and times out. In NAT, the target's replies would keep the old flow alive,
- * so the slow path must end it.
+ * A client may still have an old flow from before :per-datagram was enabled. With full NAT or direct server return, the
+ * old flow gets no more packets and times out. With plain NAT, the target's replies still match the old flow and would
+ * keep it alive, so the slow path must end it.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
@@ -13,14 +13,15 @@
 #include "fast_handshake.h"
 
 /*
- * How often the flow record between a client socket and a target is renewed. Each renewal sends one datagram through
- * the slow path. The slow path also ends any flow that the socket still has from before :per-datagram was enabled.
+ * A flow record is stored for each pair of client socket and target, to translate the target's replies. This is how
+ * often the record is renewed, by sending one datagram through the slow path. The slow path also ends the client's old
+ * flow, if there is one (see above).
  */
 #define RENEWALS_A_SECOND 4
 
 /*
- * Packs a flow's proxy, target, mode and source address number into one word, so that two flows can be compared as in
- * is_up_to_date(). Separate copies of these fields would exceed the BPF stack limit.
+ * Packs the fields that is_up_to_date() compares into one word. Saving each field in its own variable would exceed the
+ * BPF stack limit.
  */
 static __always_inline __u64 record_summary(const struct flow *flow)
 {
@@ -32,9 +33,9 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Looks up the stored flow record for a datagram. On input, "entry" holds the record that the datagram would create. On
- * output, it holds the stored record. Returns false if the stored record is missing, differs from the input or is due
- * for renewal. The datagram must then take the slow path.
+ * Whether the flow table already has an up-to-date record for a datagram. The caller passes the expected record in
+ * "entry", and this function overwrites it with the stored record. Returns false if the stored record is missing,
+ * different or due for renewal.
  */
 __noinline bool read_datagram_record(struct flow_entry *entry)
 {
@@ -147,9 +148,10 @@ static __always_inline const struct service *listener_of_vip(const struct packet
 }
 
 /*
- * Returns an XDP verdict or an enum fast_result. "family" is a compile-time constant. The parsed packet is a local
- * variable, so that the compiler can keep it in registers. Global BPF functions need a pointer to memory, so the packet
- * is copied to scratch->packet before they are called.
+ * Parses and forwards a datagram. Returns an XDP verdict or an enum fast_result. "family" is a compile-time constant.
+ *
+ * For speed, the packet is parsed into a local variable, which the compiler can keep in registers. It is copied to
+ * scratch->packet only when needed, because global BPF functions take a pointer to memory.
  */
 static __always_inline int forward_datagram(hook_context *context, struct scratch *scratch, enum family family)
 {
@@ -174,7 +176,7 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 	if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
 	    bypasses_listener(context, &scratch->packet, service))
 		return SLOW_PATH;
-	/* IPv6 uses the copy in scratch->packet, because the local variable's addresses would spill to the stack. */
+	/* IPv6 addresses are too large to stay in registers, so IPv6 uses the copy in scratch->packet. */
 	return send_datagram(context, family == FAMILY_V4 ? &packet : &scratch->packet, scratch, service, settings);
 }
 

@@ -291,10 +291,7 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	     !fits_with_tunnel(&packet, &entry->flow, &counters->hop)))
 		return SLOW_PATH;
 	handshake_us = entry->flow.handshake; /* read before entry_confirm() overwrites the field */
-	/*
-	 * Apply the event ON_SYN_ACK before ON_CONFIRM. With direct server return, this host never sees the SYN-ACK, so
-	 * the event has not been applied yet.
-	 */
+	/* With direct server return, this host never sees the SYN-ACK. So apply ON_SYN_ACK here, before ON_CONFIRM. */
 	entry_confirm(entry, flow_next(flow_next(read.word, ON_SYN_ACK, 0), ON_CONFIRM, 0));
 	if (!write_if_unchanged(&read, entry))
 		return SLOW_PATH;
@@ -303,10 +300,7 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	count_handshake(counters, flow_proxy(&entry->flow), entry->flow.target, HANDSHAKE_COMPLETED);
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
-		/*
-		 * Call totals_flush() only because it creates the flow's entry in the map "totals". The slow path does
-		 * the same.
-		 */
+		/* Flushing creates the flow's entry in the map "totals", as on the slow path. */
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}

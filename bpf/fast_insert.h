@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Inserts a new flow for the XDP fast paths. This covers only the common case: the table has no other record of the
- * client's address and port, and in full NAT the first source port that is tried is free.
+ * Inserts a new flow for the XDP fast paths. This covers only the common case: no other flow has the same client
+ * address and port. In full NAT, the first source port that is tried must also be free.
  */
 #ifndef WEIR_FAST_INSERT_H
 #define WEIR_FAST_INSERT_H
@@ -25,9 +25,8 @@ static __always_inline struct flow_bucket *prefetch_home_bucket(const struct flo
 }
 
 /*
- * Prefetches the flow table bucket that insert_first() will write, to hide the cache miss. In full NAT, this is left to
- * reserve_first_port(). That function also prefetches from the table of NAT source ports, so the two cache misses
- * overlap.
+ * Prefetches the flow table bucket that insert_first() will write. Does nothing in full NAT, where reserve_first_port()
+ * prefetches the bucket together with the source port data, so that the two cache misses overlap.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {

@@ -61,7 +61,7 @@ static __always_inline __u64 cross_family_bit(const struct packet *packet)
 	return 1ULL << (bpf_ntohl(packet->key.destination[0]) + bpf_ntohs(packet->key.destination_port)) % 64;
 }
 
-/* Whether a packet probably goes from an IPv4 client to an IPv6 target. Its flow is then stored like an IPv6 flow. */
+/* Whether a packet may go from an IPv4 client to an IPv6 target. Such flows are stored in the IPv6 format. */
 static __always_inline bool may_cross_to_ipv6(const struct packet *packet, enum direction direction,
 					      const struct settings *settings)
 {

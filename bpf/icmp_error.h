@@ -2,9 +2,9 @@
 /*
  * Translates ICMP errors about flows, so that path MTU discovery and "unreachable" messages work.
  *
- * An ICMP error contains ("quotes") the start of the packet that caused it, and travels in the opposite direction. For
- * example, an error about a client's packet travels like a reply. So the flow is looked up with the quote's source and
- * destination swapped, and the error is rewritten like a reply.
+ * An ICMP error contains ("quotes") the start of the packet that caused it, and travels in the opposite direction. So
+ * its flow is looked up with the quote's source and destination swapped. An error about a client's packet is rewritten
+ * like a reply, and an error about a reply like a client's packet.
  *
  * An error never changes its flow's state. With direct server return, the error is forwarded to the target unchanged.
  */
@@ -88,11 +88,12 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 }
 
 /*
- * Fills scratch->rewrite for an ICMP error if this node has no record of the connection, for example because another
- * node forwards it. All nodes use the same hash, so hashing the quoted packet finds the connection's target.
+ * Selects the target for an ICMP error that matches no flow on this node, and fills in scratch->rewrite. This is
+ * possible in two cases:
  *
- * A :per-datagram listener selects a target for each datagram, so any target may have sent the quoted packet. The error
- * is then load-balanced like a new datagram, so that repeated errors eventually reach every target.
+ * - With direct server return, all nodes select targets by the same hash. Hashing the quoted packet finds its target.
+ * - With :per-datagram, any target may have sent the quoted packet. The error is load-balanced like a new datagram, so
+ *   that repeated errors eventually reach every target.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {

@@ -2,9 +2,9 @@
 /*
  * Handles listeners with the option :per-datagram, which select a target for each UDP datagram. Called by balance().
  *
- * Direct server return needs no record. The NAT modes must translate the answers, so they keep one record for each pair
- * of client socket and target, in the state FLOW_PER_DATAGRAM. Such a record is never confirmed. So it can always be
- * evicted, does not count as a connection, and is not replicated to peers.
+ * The NAT modes must translate the replies, so they keep one flow record for each pair of client socket and target.
+ * These records stay in the state FLOW_PER_DATAGRAM. They can always be evicted, do not count as connections, and are
+ * not replicated to peers. Direct server return needs no flow record.
  */
 #ifndef WEIR_OPEN_DATAGRAM_H
 #define WEIR_OPEN_DATAGRAM_H
@@ -14,8 +14,8 @@
 
 /*
  * Whether a stored flow record translates packets in the same way as a newly built record ("fresh"). The two can differ
- * after a reload, or after a change of the host's address. The source NAT address is compared by value, because the
- * field flow.source has two encodings for an address that equals the VIP; see is_own_vip().
+ * after a reload, or after a change of the host's address. Comparing flow.source would not work, because two different
+ * values of that field can name the same source NAT address; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {

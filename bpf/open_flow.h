@@ -114,7 +114,8 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 }
 
 /*
- * Whether the flow can be reassigned to another target. A SYN or a datagram allows that; a mid-stream packet does not.
+ * Whether the flow can still move to another target. A TCP connection that is past its handshake cannot move. Nor can
+ * a flow move while the current packet is a non-first IP fragment.
  */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
@@ -130,8 +131,8 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
  * - The client already has a connection from the same port to the current target, through another VIP.
  * - The client has used the same port to connect straight to the current target, bypassing the VIP.
  *
- * A connection that bypassed the VIP may have ended by now, so it is never a reason to refuse the packet. If no other
- * target is usable, the flow keeps its current target.
+ * The last case alone never causes a refusal, because the direct connection may have ended by now. If no other target
+ * is usable in that case, the flow keeps its current target.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -228,8 +229,8 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Assigns scratch->entry to the target with this index, and returns whether that target is usable. The upper and lower
- * 16 bits of "skipped" each hold the index of a target that must not be used.
+ * Tries to assign the flow in scratch->entry to the target with this index. Returns whether that target is usable.
+ * "skipped" holds the indices of two targets to avoid, 16 bits each.
  */
 __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 skipped, __u32 retries)
 {
@@ -274,8 +275,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Called when no other target is usable. If the current target has refused the flow's SYN, disables further retries. If
- * the target then refuses the next SYN too, its RST is forwarded to the client.
+ * Stops retrying a refused SYN, so that the target's next RST reaches the client. Call this function when no other
+ * target is usable.
  */
 static __always_inline void end_retries(struct flow_entry *entry)
 {

@@ -118,8 +118,8 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 }
 
 /*
- * Whether the traced connection matches the trace filter. is_handled is false before the data path has processed the
- * packet. A new connection has no target at that point, so the filter's target is ignored for it.
+ * Whether the traced connection matches the trace filter. is_handled says whether the data path has processed the
+ * packet yet. Until it has, a new connection has no target, and matches any target in the filter.
  */
 __noinline bool trace_matches(bool is_handled)
 {
@@ -142,9 +142,10 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Checks whether the packet counter for "reason" has changed since the last call. If so, stores the reason in the
- * trace. The tracer reads all counters before and after a packet is handled, and the counter that changed explains the
- * verdict. The counting code could record the reason directly, but that would slow down untraced packets.
+ * Stores "reason" in the trace if its packet counter has changed since the last call.
+ *
+ * This is how the tracer learns the reason for a verdict: it compares all counters before and after the packet is
+ * handled. Recording the reason where the packet is counted would slow down untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Makes all neighbours send to the same node while two VRRP masters have the same address (split brain).
+ * Makes all neighbours send to the same host while two VRRP masters have the same address (split brain). The masters
+ * cannot replicate connections to each other, so both directions of a connection must use the same master.
  *
  * A neighbour that already knows the address follows the last announcement: a gratuitous ARP or an unsolicited
- * neighbour advertisement. A neighbour that has to resolve the address would get an answer from both masters, and could
- * keep either MAC. A connection's requests and replies could then pass through different nodes. In a split brain, those
- * nodes cannot replicate the connection to each other.
+ * neighbour advertisement. But a neighbour that has to resolve the address would get an answer from both masters, and
+ * could keep either MAC.
  *
  * So only the master with the most recent announcement answers. If that is the other master, this host drops the
- * request. If the same neighbour asks again, this host assumes that the other master has failed. This host then answers
- * until the other master's next announcement.
+ * request. If the same neighbour asks again, this host assumes that the other master has failed, and answers all
+ * requests until that master's next announcement.
  */
 #ifndef WEIR_TWO_MASTERS_H
 #define WEIR_TWO_MASTERS_H

@@ -6,8 +6,8 @@
  * This node takes over a shadow as soon as a packet of that flow arrives here. So failover need not wait until the peer
  * is declared dead.
  *
- * A SYN with the same addresses and ports as a shadow opens a separate half-open flow. The later packets of the new
- * connection also go to that half-open flow. So a forged SYN has no effect on a peer's flow.
+ * A SYN is the exception, because a forged SYN must not affect a peer's flow. A SYN that matches a shadow opens a
+ * separate half-open flow, which also gets the later packets of the new connection.
  */
 #ifndef WEIR_UNCONFIRMED_H
 #define WEIR_UNCONFIRMED_H
@@ -34,9 +34,9 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Whether a target's packet matches this half-open flow, but really belongs to a direct connection: one that the client
- * opened from the same port to the target's own address, bypassing the VIP. If so, this function marks the flow, so
- * that the client's retransmitted SYN goes to another target.
+ * A client may use one source port for two connections: one to the VIP, and one directly to a target. The target's
+ * packets on the direct connection can then match the half-open flow of the VIP connection. Returns whether this is
+ * such a packet. If so, marks the flow, so that the client's retransmitted SYN goes to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -160,8 +160,8 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 }
 
 /*
- * Finds the listener of a client's packet, and the packet's replicated or half-open flow. SYNs and datagrams skip the
- * lookup of half-open flows, because record_insert() will find an existing flow anyway.
+ * For a client's packet, finds the listener and any replicated or half-open flow. If a SYN or a datagram has a
+ * listener, the search for a half-open flow is left to record_insert(), which checks for duplicates anyway.
  */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
@@ -249,10 +249,9 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Marks a flow whose reply has failed the reverse path check: the reply did not arrive on the interface that leads to
- * the target. The reply may be forged, so the flow stays half open. But it may also be genuine, so the flow gets the
- * longer timeout of an established flow. An attacker cannot fill the table this way, because half-open flows can always
- * be evicted.
+ * Handles a reply that did not arrive on the interface that leads to the target (the reverse path check failed).
+ * The reply may be forged, so the flow stays half open. In case the reply is genuine, the flow gets the longer timeout
+ * of an established flow. Forged replies cannot fill the table, because half-open flows can always be evicted.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
@@ -307,8 +306,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 }
 
 /*
- * Calls mode_close() for scratch->entry. This function is not inlined, because it would enlarge the stack frame of
- * balance(), which counts against the stack limit of every call chain.
+ * Calls mode_close() for scratch->entry. Inlining this function would enlarge the stack frame of balance(), and leave
+ * less of the limited BPF stack for every function that balance() calls.
  */
 __noinline int close_unconfirmed(hook_context *context, struct scratch *scratch, struct closing *closing)
 {
@@ -329,7 +328,7 @@ static __always_inline enum step confirm_flow(hook_context *context, struct scra
 
 		close_unconfirmed(context, scratch, &closing);
 		word = flow_next(word, closing.event, closing.flags);
-	} else if (is_closed_unseen(&entry->flow, word)) { /* the DSR client has already sent its FIN */
+	} else if (is_closed_unseen(&entry->flow, word)) { /* with DSR, the client's FIN counts for both sides */
 		word = flow_next(word, ON_FLAGS, BOTH_FINS);
 	}
 	result = confirm_by_packet(entry, word);

@@ -31,13 +31,12 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the flow table is so full that this flow must be removed as soon as its idle timeout has passed.
+ * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. The threshold
+ * depends on the flow, so that a flood displaces real connections last:
  *
- * A flow whose client address may be forged is removed if the table is half full. Other flows are kept longer, so that
- * a flood displaces them last. They are removed in two cases:
- *
- * 1. The number of all flows has reached the high watermark.
- * 2. The table is half full even without counting UDP and direct server return flows.
+ * - If the client address may be forged: the table is half full.
+ * - Otherwise: the table has reached its high watermark, or is half full without counting UDP and direct server return
+ *   flows.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -49,9 +48,9 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the table is so full that a client's RST, which may be forged, makes its flow expire early. UDP and direct
- * server return flows do not count towards this threshold, because forged packets can create them. Otherwise an
- * attacker could fill the table with such flows, and then end real connections with forged RSTs.
+ * Whether the flow table has reached its high watermark, above which a client's RST makes a flow expire early. UDP and
+ * direct server return flows are not counted. If they were, an attacker could fill the table with forged flows, and
+ * then end real connections with forged RSTs.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -59,12 +58,13 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long the record of an idle flow is kept. While the table has room, records outlive the configured idle
- * timeout, as RFC 5382 and RFC 4787 require, because a target may still answer. If the table is filling up, the
- * configured idle timeout applies.
+ * Returns how long an idle flow stays in the table:
  *
- * A client's RST may be forged, so the record is normally kept for the configured idle timeout even after an RST. If
- * the table is above its high watermark, the short timeout for closing flows applies instead.
+ * - While the table has room: longer than the configured idle timeout, because a target may still answer (RFC 5382, RFC
+ *   4787).
+ * - If the table is filling up: for the idle timeout.
+ * - After a client's RST: still for the idle timeout, because the RST may be forged. If the table is above its high
+ *   watermark, only for the short closing timeout.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -74,12 +74,12 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (is_open(flow, word) && resets_when_idle(flow, settings))
-		return ~0u; /* keep the record: :on-idle :reset needs it to send RSTs a second after the timeout */
+		return ~0u; /* with ":on-idle :reset", keep the flow: Weir sends RSTs a second after the timeout */
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * With direct server return (DSR), Weir sees the client's FIN but not the target's. After the client's FIN, use
-	 * the short closing timeout if UDP and DSR flows fill a quarter of the table (half of their quota).
+	 * The client of a direct server return (DSR) flow has sent a FIN, and Weir cannot see the target's FIN. Use the
+	 * short closing timeout once UDP and DSR flows fill a quarter of the table. They may fill half at most.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -102,10 +102,9 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether to report a failed handshake when a half-open flow times out.
- *
- * The flag ANSWERED_UNPROVEN suppresses the report, because it means that the target did reply, though on an unexpected
- * interface. The flag is ignored for direct server return (DSR), because it is set on every DSR flow.
+ * Whether to report a failed handshake when a half-open flow times out. Nothing is reported if the target replied on an
+ * unexpected interface (ANSWERED_UNPROVEN). Direct server return flows always have this flag, so it is ignored for
+ * them.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -194,8 +193,8 @@ __noinline int flow_examine(__u32 id)
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * has_timed_out() applies the long timeout of established flows to half-open DSR flows too. If such a
-		 * flow has seen only a SYN, apply the short SYN timeout instead.
+		 * A half-open DSR flow that has seen only a SYN must expire after the short SYN timeout. This needs its
+		 * own check, because has_timed_out() gives all half-open DSR flows a long timeout.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -211,7 +210,7 @@ __noinline int flow_examine(__u32 id)
 		else if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
-			/* The flow is active. If a race with a packet has marked it as timed out, undo that. */
+			/* The flow is active. An earlier scan may have marked it as idle just as a packet arrived. */
 			flow_change(id, word, ON_ACTIVE, 0);
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
@@ -224,9 +223,10 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe for the flow if one is due, and returns whether it asked. If "mark" is
- * true and the flow has been idle for a second, probes are first scheduled for the flow. A flow that Weir has deleted
- * is probed until its endpoints answer or the retry limit is reached.
+ * Asks user space to send a TCP keepalive probe for the flow if one is due, and returns whether it asked. With "mark",
+ * a flow that has been idle for a second starts a new series of probes.
+ *
+ * Flows that Weir has deleted are probed too, until their endpoints answer or the retry limit is reached.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -284,9 +284,9 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age, so that it cannot wrap around. The age is slightly negative if another CPU
-		 * created the flow after "now" was read. Adding one second to both sides keeps such an age from
-		 * overflowing to a huge unsigned value.
+		 * Cap the flow's age, so that it cannot wrap around. Another CPU may have created the flow after "now"
+		 * was read. The comparison adds a second (hz), so that such a negative age does not look like a huge
+		 * unsigned one.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

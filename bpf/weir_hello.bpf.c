@@ -63,8 +63,8 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 }
 
 /*
- * Rejects a packet that balance() has refused. The packet may be a SYN that this program generated for a target, after
- * SNI routing had completed the client's handshake. In that case, this function resets the client's connection.
+ * Rejects a packet that balance() has refused. There is one special case. SNI routing first completes the client's
+ * handshake, and then generates a SYN for the target. If balance() refuses that SYN, the client's connection is reset.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
@@ -141,8 +141,8 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 }
 
 /*
- * Parses the packet, and returns the first step of SNI routing to run. If the step needs the connection's struct hello,
- * this function also takes its lock and looks it up.
+ * Parses the packet, and returns the first step of SNI routing to run. Some steps need the connection's state (struct
+ * hello). For those steps, this function also locks the state and looks it up.
  */
 __noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {

@@ -2,10 +2,10 @@
 /*
  * The BPF programs for the TC hooks. At TC, packets may be segmented later (GSO) and may have partial checksums.
  *
- * The ingress program handles all packets that XDP has passed on. The egress program translates the replies that leave
- * through the kernel's stack. A reply does so if its target is on this host, or if it could not be redirected.
+ * The ingress program handles all packets that XDP has passed on. The egress program translates two kinds of replies:
+ * those from a target on this host, and those that the kernel forwards because Weir could not redirect them.
  *
- * Packets that are not ours, or that the stack will forward, continue to the next program on the interface
+ * Packets that are not ours, or that the kernel will forward, continue to the next program on the interface
  * (TC_ACT_UNSPEC).
  */
 #include "balance.h"
@@ -80,11 +80,11 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether this packet is a target's reply that a peer has already translated. A peer does so if the target runs on the
- * peer's host (see endpoint.h).
+ * Whether this packet is a reply that a peer has already translated, because the target runs on that peer (see
+ * endpoint.h). If so, sets up scratch->rewrite to forward the reply to the client unchanged.
  *
- * The translated reply has the VIP as its source. This host has the same VIP, so the kernel would drop the reply as a
- * martian. To avoid that, this function sets up scratch->rewrite to forward the reply to the client unchanged.
+ * The kernel cannot forward such a reply. Its source is the VIP, which is an address of this host, so the kernel would
+ * drop it as a martian.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -114,10 +114,14 @@ __noinline bool find_translated_reply(hook_context *context, struct scratch *scr
 }
 
 /*
- * Whether this is an IPv4 client packet for a target on this host, and a peer has already rewritten its source to one
- * of this host's addresses (full NAT). That happens if the flow began on this node, but the client's packets now go to
- * the peer. The packet needs special handling, because the kernel accepts a local source address only on the loopback
- * interface.
+ * Whether this is a client's IPv4 packet that a peer has already translated, for a target on this host. It happens as
+ * follows:
+ * 1. A full NAT flow begins on this host, and gets one of this host's addresses as its NAT source address.
+ * 2. The client's packets start to arrive at the peer instead, for example after a failover.
+ * 3. The peer gives them the same NAT source address, and forwards them to this host.
+ *
+ * The caller must send the packet to the loopback interface, because only there does the kernel accept a local source
+ * address.
  */
 __noinline bool is_translated_request(struct scratch *scratch)
 {
@@ -173,9 +177,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	    is_left_to_other_master(context, &scratch->packet))
 		return drop(REASON_OTHER_MASTER);
 	/*
-	 * Do not report a very small MTU to a full-NAT target. The target sees all clients under this host's few source
-	 * addresses, so it would apply one client's MTU to all clients. An attacker could cause that on purpose, by
-	 * sending this host a forged ICMP error with a small MTU.
+	 * Do not report a very small MTU to a full NAT target, which would apply it to all clients that share the NAT
+	 * source address. An attacker could otherwise slow those clients down with one forged ICMP error.
 	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,

@@ -77,7 +77,8 @@ int weir_xdp(struct xdp_md *context)
 
 /*
  * The program for interfaces whose packets may have a partial checksum (checksum offload). Such packets come from this
- * host or from another VM on the same machine, or were merged by GRO. Only TC can detect a partial checksum reliably.
+ * host or from another VM on the same machine, or were merged by GRO. XDP cannot detect a partial checksum reliably, so
+ * this program passes suspect packets to TC, which can.
  */
 SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)

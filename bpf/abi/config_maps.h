@@ -190,8 +190,9 @@ struct {
 } settings SEC(".maps");
 
 /*
- * The MAC addresses of each VIP's backend servers on other hosts, for direct server return. They are stored only for
- * VIPs that also have a backend server on this host. See is_for_own_server() in endpoint.h. Written by user space.
+ * For direct server return: recognizes packets that Weir on another backend server has already balanced to this host.
+ * If this host is a backend server of a VIP, the map holds the MAC addresses of that VIP's other backend servers.
+ * Written by user space. See is_for_own_server() in endpoint.h.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

@@ -72,8 +72,9 @@ struct budget {
 WEIR_ASSERT_SIZE(struct budget, 8);
 
 /*
- * Indices in the maps "budgets" and "omitted", which limit the rate of reports. Each enum failure_kind has its own
- * limit, so that a flood of one kind of failure does not suppress the reports of another kind.
+ * Indices in the maps "budgets" (the rate limits for reports) and "omitted" (the counts of dropped reports). The first
+ * indices are the values of enum failure_kind. Each kind has its own limit, so that a flood of one kind does not
+ * suppress the reports of another.
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
@@ -127,9 +128,9 @@ struct tracing {
 	struct trace trace;
 	__u32 is_active;
 	/*
-	 * A snapshot of the per-reason packet counters (the map "verdicts", low 32 bits), taken before the packet is
-	 * handled. Afterwards, the counter that has changed shows which enum reason applied to the packet. "| 1" makes
-	 * the array's length odd, so that the struct needs no padding.
+	 * Used to find the packet's enum reason. The map "verdicts" has one counter per reason. Their low 32 bits are
+	 * copied here before the packet is handled. Afterwards, the counter that has changed gives the reason.
+	 * "| 1" makes the array's length odd, so that the struct needs no padding.
 	 */
 	__u32 verdicts[REASON_COUNT | 1];
 };
@@ -156,7 +157,7 @@ struct question {
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
-	/* true if the connection's flow has ended; the result then describes the client's next connection */
+	/* true if the connection has ended; the reported target is the one that a new connection would get */
 	__u16 is_over;
 	__u32 group_offset; /* where the Maglev table of the selected target group starts; group_size is its length */
 	__u32 group_size;

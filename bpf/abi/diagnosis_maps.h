@@ -77,9 +77,9 @@ struct {
 } trace_filters SEC(".maps");
 
 /*
- * The input and output of "weir explain". User space writes the query, and the BPF program weir_explain writes the
- * answer. weir_explain has a scratch map of its own, because a packet may interrupt the program and overwrite the
- * shared per-CPU scratch map.
+ * The input and output of "weir explain". User space writes the question, and the BPF program weir_explain writes the
+ * answer. The program works in explain_scratch below, because a packet could interrupt it and overwrite the usual
+ * per-CPU scratch map.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

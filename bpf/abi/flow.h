@@ -52,10 +52,10 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	/*
-	 * This node has taken the flow over from a peer. Normally this flag appears only in the flow's EVENT_OPENED
-	 * event. If the proxy resets idle connections (:on-idle :reset), the flag is also stored in the flow record.
-	 * The stored flag exempts the flow from idle resets until this node has seen one of the flow's packets; see
-	 * resets_when_idle() in flow/state.h.
+	 * This node has taken the flow over from a peer. The flag is set in the flow's EVENT_OPENED event.
+	 *
+	 * With :on-idle :reset, it is also set in the flow record until the flow's first packet reaches this node. A
+	 * flow with this flag is not reset for being idle; see resets_when_idle() in flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -81,8 +81,8 @@ enum flow_mode {
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
 	/*
-	 * Full NAT has replaced the client's address with this host's own address, which does not move to a peer in a
-	 * failover. The target's replies would never reach a peer, so no peer can take this flow over.
+	 * Full NAT uses this host's own address as the source. No peer can take such a flow over, because the target
+	 * would keep sending its replies to this host.
 	 */
 	MODE_HOST_SOURCE = 64,
 	/* SYN proxy: this host completed the client's handshake itself, and connected to a target afterwards. */
@@ -113,10 +113,11 @@ struct tunnel {
 WEIR_ASSERT_SIZE(struct tunnel, 4);
 
 /*
- * The record of a flow, for both directions. It fills one cache line. An IPv6 address does not fit in the 32-bit
- * address fields, so each field holds the XOR of the address's four 32-bit words. The full address is in the next cache
- * line (struct flow_addresses). The record's first eight bytes are read and changed as one 64-bit word, see
- * flow/word.h.
+ * The record of a flow, for both directions. It fills one cache line. Its first eight bytes are read and changed as one
+ * 64-bit word, see flow/word.h.
+ *
+ * An IPv6 address does not fit in a 32-bit address field. The field holds the XOR of the four words of the address, and
+ * the full address is in the next cache line (struct flow_addresses).
  */
 struct flow {
 	__be32 client;
@@ -176,7 +177,8 @@ struct flow {
 		 * A confirmed flow counts its packets and bytes here. Before they overflow, the counts are moved to the
 		 * map "totals", see flow/totals.h.
 		 *
-		 * A half-open flow uses the upper 32 bits for the sequence number of the client's first byte.
+		 * While a flow with a PROXY header is half open, the upper 32 bits hold the sequence number of the
+		 * client's first byte instead.
 		 */
 		__u64 recent_totals;
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
@@ -207,8 +209,8 @@ struct flow {
 WEIR_ASSERT_SIZE(struct flow, 64);
 
 /*
- * Bits of flow.answered. They record how the target responded during the handshake. A handshake timeout counts as a
- * failure of the target only if no bit is set.
+ * Bits of flow.answered. They record what happened during the handshake. If the handshake times out and no bit is set,
+ * the timeout counts as a failure of the target.
  */
 
 /*
@@ -218,14 +220,14 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * The client has a second connection from the same client port, made directly to the target's own address instead of
- * the VIP. The target has sent a packet on that second connection. See flow/direct.h.
+ * The client is already connected from the same port directly to the target, bypassing the VIP (see flow/direct.h).
+ * This flow would collide with that connection, so a retransmitted SYN goes to another target.
  */
 #define ANSWERED_DIRECT 2
 /*
- * The client of a full-NAT flow has sent an RST during the handshake. The target may still have an old connection on
- * the flow's NAT source port, and the RST may be meant for that old connection. So the client's first RST only sets
- * this bit, and does not remove the flow. See mode/full_nat.h.
+ * Full NAT only: the client has sent an RST during the handshake. The flow survives this first RST, which may be meant
+ * for an old connection that the target still has on the same NAT port. See full_nat_outlives_reset() in
+ * mode/full_nat.h.
  */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
@@ -239,8 +241,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
 	/*
-	 * Always 0. A lookup may mistake this cache line for a struct flow, whose "state" field lies in these eight
-	 * bytes. The lookup then reads the state FLOW_NONE (a free record), and skips the cache line.
+	 * Always 0, so that a lookup that reads this cache line as a struct flow sees a free record and skips it. These
+	 * eight bytes overlap flow.state, and 0 is FLOW_NONE.
 	 */
 	__u64 none;
 	__be32 client[4];
@@ -301,8 +303,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * An address of this host, set only if the VIP is IPv4 and the target is IPv6, or vice versa. The health
-	 * check's packets are then converted to the VIP's address family, and use this address as their source.
+	 * If the VIP and the target differ in address family, the check's packets are converted to the VIP's family.
+	 * The converted packets use this address, which belongs to this host, as their source.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

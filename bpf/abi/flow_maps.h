@@ -114,8 +114,8 @@ struct {
 } waiting_lines SEC(".maps");
 
 /*
- * Holds weir_hello, the program for SNI routing, as the target of tail calls. It is set once an SNI route is
- * configured. Writer: user space.
+ * Holds weir_hello, the program for SNI routing, so that other programs can tail-call it. The map is empty until an SNI
+ * route is configured. Writer: user space.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);

@@ -16,27 +16,26 @@
 struct sni_key {
 	__u32 proxy;
 	__u32 pad;
-	__u8 name[NAME_ROOM]; /* lowercase ASCII without a trailing dot, padded with zeros; the first label may be "*" */
+	__u8 name[NAME_ROOM]; /* lowercase ASCII, no trailing dot, padded with zeros; the first label may be "*" */
 };
 WEIR_ASSERT_SIZE(struct sni_key, 264);
 
 /*
  * The result of parsing a connection's first bytes as a TLS ClientHello.
  *
- * If no SNI route applies (HELLO_UNKNOWN_NAME to HELLO_INCOMPLETE), the target is chosen by the client's address or
- * from the default group. A listener with SERVICE_REJECT_UNNAMED does this only for HELLO_UNKNOWN_NAME and
- * HELLO_NO_NAME. For the other values in that range, it resets the connection.
+ * With outcomes 1 to 6, no SNI route applies, so the target is chosen by the client's address or from the default
+ * group. If the listener has SERVICE_REJECT_UNNAMED, outcomes 3 to 6 reset the connection instead.
  */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
 	HELLO_UNKNOWN_NAME = 1, /* no route matches the server name */
 	HELLO_NO_NAME = 2,
-	HELLO_UNREADABLE = 3,	/* the ClientHello's length fields are inconsistent, or the server name is not within the first HELLO_ROOM bytes */
+	HELLO_UNREADABLE = 3,	/* the ClientHello is malformed, or its server name lies beyond the buffer */
 	HELLO_NOT_TLS = 4,
 	HELLO_SILENT = 5,	/* the client sent no data before the timeout or before its FIN */
 	HELLO_INCOMPLETE = 6,	/* the client sent some bytes, but the server name never arrived */
 	HELLO_ABANDONED = 7,	/* the client reset the connection before the server name arrived */
-	HELLO_EVICTED = 8,	/* a newer connection took this connection's table entry before the server name arrived */
+	HELLO_EVICTED = 8,	/* a newer connection took the table entry before the server name arrived */
 	HELLO_OUTCOMES = 9,
 };
 
@@ -47,12 +46,12 @@ struct hello_counts {
 WEIR_ASSERT_SIZE(struct hello_counts, 72);
 
 /*
- * The global state of SNI routing. User space writes "key" and "interface". The timer code in sni/tick.h writes the
- * other fields. That code runs each time a "timer packet" completes a trip through a veth pair.
+ * The global state of SNI routing. Its timeouts are driven by a "timer packet" that loops through a veth pair, see
+ * sni/tick.h. User space writes "key" and "interface"; the data path writes the other fields.
  */
 struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
-	__u32 interface; /* the veth interface through which the timer packet of sni/tick.h circulates; 0: none */
+	__u32 interface; /* the veth interface that the timer packet is sent to; 0: none */
 	__u32 ticked;	 /* when the timer packet last triggered a check for expired timers, in jiffies */
 	__u32 cursor;	 /* the index of the next struct hello_set to check for expired timers */
 	__u32 pad;
@@ -88,7 +87,7 @@ WEIR_ASSERT_SIZE(struct segment, 24);
 
 /* The state of the incremental ClientHello parser, see sni/client_hello.h. */
 struct hello_reader {
-	__u32 left;   /* the number of bytes that follow the current field in the enclosing TLS vector */
+	__u32 left;   /* bytes left in the enclosing TLS structure, after the current field */
 	__u32 value;  /* the current TLS field as an integer, built from the bytes read so far */
 	__u16 at;     /* the offset of the next byte to read */
 	__u16 start;  /* the offset of the first byte after the client's PROXY header; 0 if there is no such header */
@@ -110,7 +109,7 @@ struct span {
 };
 WEIR_ASSERT_SIZE(struct span, 4);
 
-#define HELLO_ROOM 17408 /* the buffer size: the largest TLS record, plus 1 KB for a PROXY header or further record headers */
+#define HELLO_ROOM 17408 /* the buffer size: the largest TLS record, plus 1 KB for PROXY and record headers */
 #define HELLO_PART 1464	 /* the maximum size of one copy; the buffer has this many spare bytes for the BPF verifier */
 #define HELLO_SPANS 8
 #define HELLO_WAYS 16
@@ -131,23 +130,23 @@ struct hello {
 	__u32 timeout; /* how long the client may send nothing, in jiffies */
 	__u32 since;   /* when the connection entered its current stage (enum stage) */
 	__u32 due;     /* when the connection's timer expires */
-	__u32 woken;   /* when sni/tick.h last injected an empty segment to trigger timeout handling */
+	__u32 woken;   /* when sni/tick.h last tried to run this connection's timeout handler */
 	__u16 window;  /* the client's latest TCP window */
 	__u16 client_mss;
 	__u16 replay_mss;
-	__u16 owed;	       /* the number of bytes that this host has acknowledged to the client, and must therefore deliver to the target */
+	__u16 owed;	       /* bytes already acknowledged to the client, which must therefore reach the target */
 	__u16 fin;	       /* 1 + the offset of the client's FIN in the stream; 0: no FIN has arrived */
 	__u16 earlier_target;  /* 1 + the target index of an earlier flow with the same addresses and ports; 0: none */
 	__u8 way;
 	__u8 stage;
 	__u8 outcome;  /* the ClientHello parser's result (enum hello_outcome), before the SNI route is looked up */
 	__u8 tries;    /* how often the SYN or ClientHello was sent to the target since "stage" last changed */
-	__u8 wakeups;  /* how often sni/tick.h has injected an empty segment to signal the current timeout */
-	__u8 closed;   /* which ends sent a FIN before the target acknowledged the buffered bytes (enum flow_flag) */
+	__u8 wakeups;  /* how many times sni/tick.h has tried to run the handler for the current timeout */
+	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */
 	__u8 pad[5];
 	struct hello_reader reader;
-	struct span spans[HELLO_SPANS]; /* the buffered byte ranges; the first begins at offset 0, and further ranges hold out-of-order data */
+	struct span spans[HELLO_SPANS]; /* the buffered ranges: first the in-order data, then any out-of-order data */
 	__u8 name[2 * NAME_ROOM];
 	__u8 bytes[HELLO_ROOM + HELLO_PART];
 };
@@ -156,7 +155,7 @@ WEIR_ASSERT_SIZE(struct hello, 19576);
 /* One set of the set-associative table of connections that wait for a target, see sni/hello_table.h. */
 struct hello_set {
 	__u32 lock;
-	__u16 waiting;			    /* bit n is set if entry n of this set holds a connection that is waiting for a target */
+	__u16 waiting;			    /* bit n is set if entry n holds a connection that waits for a target */
 	__u16 opened;			    /* counts the connections that have been added to this set */
 	__u16 opened_as[HELLO_WAYS];	    /* for each entry, the value of "opened" when its connection was added */
 	__u32 hash[HELLO_WAYS];
@@ -168,8 +167,8 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
 	/*
-	 * The smallest MSS that any of the proxy's targets has announced. A target's MSS is recorded only if it is
-	 * below the client's MSS on the same connection. 0 means that none has been recorded.
+	 * The smallest MSS that the proxy's targets have announced; 0: none yet. Some targets just echo the client's
+	 * MSS, so an announced value counts only if it is below the client's.
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
@@ -179,7 +178,7 @@ struct target_options {
 };
 WEIR_ASSERT_SIZE(struct target_options, 20);
 
-/* Per-CPU working memory for SNI routing, used by bind() in sni/bind.h in addition to struct scratch. */
+/* Extra per-CPU working memory for SNI routing (sni/bind.h). */
 struct hello_scratch {
 	struct sni_key name;
 	struct arrival arrival;
@@ -196,7 +195,7 @@ struct hello_scratch {
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */
 	__u8 made_syn;	    /* the packet has been rewritten into the SYN for the target */
 	__u8 has_route;	    /* true if the field "route" holds an SNI route, from which the target is chosen */
-	__u8 reports_mss;   /* true if the step BIND_REPORT_MSS (sni/bind.h) must follow the replay of buffered data */
+	__u8 reports_mss;   /* true if the client must be told the target's smaller MSS, see report_mss() */
 };
 WEIR_ASSERT_SIZE(struct hello_scratch, 424);
 

@@ -3,8 +3,8 @@
  * The maps of counters, caches, commands and events. This header also provides the maps of flow_maps.h and
  * config_maps.h. The ABI hash depends on the order in which the maps are declared.
  *
- * Each map's comment names its writer. "Writer: data path" means that only the BPF programs write the map, except
- * during an upgrade, when user space copies the old map into it.
+ * The data path (the BPF programs) writes the maps in this file. If a map has another writer, its comment says so.
+ * During an upgrade, user space also copies the contents of the old maps into the new ones.
  *
  * The sizes here are defaults: user space sets max_entries from :max-connections before it loads the programs. All maps
  * are pinned by name, so that all BPF objects share them and a restarted process finds them.
@@ -14,7 +14,7 @@
 
 #include "abi/config_maps.h"
 
-/* The number of packets for each enum reason. Writer of this and the following counters and caches: data path. */
+/* The number of packets for each enum reason. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
 	__uint(max_entries, REASON_COUNT);

@@ -41,8 +41,8 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * A proxy ID, or 0. The data path looks up only the key with 0 in this field. The map also has one key for each
-	 * proxy that listened on the interface, so that user space can recover the proxy IDs after a restart.
+	 * 0 in the key that the data path looks up. User space adds one more key for each proxy that listened on the
+	 * interface, with the proxy's ID in this field. It reads these IDs back after a restart.
 	 */
 	__u32 proxy;
 };
@@ -65,10 +65,10 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * A key of the map "announcements", see two_masters.h. There are two kinds:
+ * A key of the map "announcements", which is used while two VRRP masters have the same address (see two_masters.h).
  *
- * - A key whose MAC is zero records that another host has announced the address on this interface.
- * - A key with a MAC records that this host dropped an ARP request or neighbour solicitation sent from that MAC.
+ * - If "mac" is zero: the other master has announced the address on this interface.
+ * - Otherwise: the neighbour with this MAC tried to resolve the address, and this host dropped the request.
  */
 struct announcement_key {
 	struct own_address address;
@@ -124,14 +124,14 @@ struct settings {
 	__u32 udp_timeout;
 	__u32 syn_timeout;
 	__u32 closing_timeout;
-	/* The maximum number of flows that this node forwards. The table has room for as many replicas from peers. */
+	/* The most flows that this node forwards. The table has extra room for the same number of peers' flows. */
 	__u32 max_flows;
 	/*
-	 * The number of flows at which the table counts as nearly full. Two counts are compared with it:
+	 * The number of flows at which the table counts as nearly full.
 	 *
-	 * - If the count of all flows reaches it, no more UDP or DSR (direct server return) flows are confirmed.
-	 * - If the count of non-DSR TCP flows reaches it, a client's RST makes its flow expire soon. Normally the flow
-	 *   is kept, because the RST may be forged.
+	 * - Once all flows together reach this number, new UDP and DSR (direct server return) flows stay half open.
+	 * - Once TCP flows alone reach it, not counting DSR, a flow expires soon after its client sends an RST. Below
+	 *   this number, such a flow keeps its normal timeout, because the RST may be forged.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
@@ -146,7 +146,8 @@ struct settings {
 	__u32 source_burst; /* the size of a client's token bucket */
 	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: a target's new connections per second */
 	__u32 target_burst;
-	__u32 expiry_paused_until;	  /* no flows expire until this time, because they are being copied to other maps; 0: expiry is not paused */
+	/* While flows are being copied to other maps, no flow expires before this time. 0: expiry is not paused. */
+	__u32 expiry_paused_until;
 	/*
 	 * The number of buckets ("sets") in the hash table that finds a flow by its NAT source port, see
 	 * flow/port_index.h. It is 0 if that table does not exist.
@@ -161,9 +162,9 @@ struct settings {
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
 	/*
-	 * The index of a dummy interface that has IP forwarding enabled, or 0. bpf_fib_lookup() fails if forwarding is
-	 * disabled on the ingress interface. In that case, output/next_hop.h repeats the lookup with the dummy
-	 * interface.
+	 * bpf_fib_lookup() fails if IP forwarding is disabled on the ingress interface. As a workaround,
+	 * output/next_hop.h repeats the lookup with a dummy interface that has forwarding enabled. This field is the
+	 * dummy's index, or 0 if there is none.
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
@@ -179,9 +180,9 @@ struct settings {
 	 */
 	__u64 datagram_ports;
 	/*
-	 * A hint for the fast path about which IPv4 listeners have IPv6 targets. Each listener hashes to one bit, see
-	 * cross_family_bit(). The data path sets that bit when the listener forwards to an IPv6 target. A wrong bit is
-	 * harmless: it costs only a few more comparisons in the flow table.
+	 * Tells the fast path which IPv4 listeners may have IPv6 targets. When a listener forwards to an IPv6 target,
+	 * the data path sets the bit that cross_family_bit() selects. A wrong bit is harmless: it costs only a few more
+	 * comparisons in the flow table.
 	 */
 	__u64 cross_family_listeners;
 };
@@ -205,7 +206,7 @@ WEIR_ASSERT_SIZE(struct waiting_line, 12);
 enum event_type {
 	EVENT_OPENED = 1,
 	EVENT_CLOSED = 2,
-	EVENT_CLOSE_FLAGS = 3, /* a FIN or RST was seen, or later traffic has cleared the flow's FLOW_RESET flag */
+	EVENT_CLOSE_FLAGS = 3, /* the flow's FIN or RST flags have changed */
 	/* Asks user space to send keepalive probes, see flow/probe.h. Sent even without SETTINGS_EVENTS. */
 	EVENT_PROBE_DUE = 4,
 };
@@ -233,7 +234,7 @@ struct event {
 	 * client's SYN itself and connected to the target later (MODE_SPLICED).
 	 */
 	__u32 offset;
-	__u8 scales; /* the TCP window scales; this field and the next two are copied from struct flow */
+	__u8 scales; /* the TCP window scales, encoded as in struct flow */
 	__u8 mode;
 	__be16 source_port;
 	__be32 source[4]; /* if source_port is set: the source address that the target sees */
@@ -246,7 +247,7 @@ struct expiry {
 	struct bpf_timer timer;
 	/* The number of this node's own flows. A flow is counted from when it is established until it is freed. */
 	__s64 flows;
-	/* The number of this node's UDP and direct server return flows. Their client addresses may be forged. */
+	/* How many of "flows" are UDP or direct server return flows, whose client addresses may be forged. */
 	__s64 datagrams;
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
@@ -256,8 +257,8 @@ struct expiry {
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
 	/*
-	 * The number of flow table buckets that the timer must still visit to mark their TCP flows for a keepalive
-	 * probe. The command ORDER_PROBE_ALL from user space sets this field to the total number of buckets.
+	 * The command ORDER_PROBE_ALL asks the timer to schedule keepalive probes for all TCP flows. This field is the
+	 * number of buckets that the timer has yet to visit for that command.
 	 */
 	__s64 unmarked;
 };

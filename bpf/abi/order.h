@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The commands ("orders") with which user space changes single flows, and the structs for shadows. A shadow is the
- * replica of a flow that a peer owns. See abi.h for the layout rules.
+ * Defines the commands (ORDER_*) with which user space changes single flows. Most commands manage replicas, which are
+ * this node's copies of the flows of its peers. Identifiers call a replica a "shadow". See abi.h for the layout rules.
  */
 #ifndef WEIR_ABI_ORDER_H
 #define WEIR_ABI_ORDER_H
@@ -23,11 +23,11 @@ struct shadow_owner {
 };
 WEIR_ASSERT_SIZE(struct shadow_owner, 72);
 
-/* The exact number of shadows (flows replicated from peers), in total and for each peer. */
+/* The exact number of flows replicated from peers, in total and for each peer. */
 struct shadow_state {
 	__s64 all;
 	__s64 owned[SHADOW_OWNERS];
-	__u32 jiffies; /* the time of weir_order's last run; user space cannot read jiffies, so this is its clock */
+	__u32 jiffies; /* each run of weir_order writes the time here, because user space cannot read jiffies */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct shadow_state, 2064);
@@ -46,10 +46,10 @@ enum order_work {
 enum order_result {
 	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* this node already has the flow and keeps it; for ORDER_CLAIM, the replica is removed */
+	ORDER_KEPT = 2,    /* this node already owns the flow and keeps it; ORDER_CLAIM still removes the replica */
 	ORDER_REFUSED = 3, /* the table has no space for the flow; for ORDER_CLAIM, the replica stays in place */
-	ORDER_UNKNOWN = 4, /* this node does not have the flow's target, so the replica is stored but cannot be taken over */
-	ORDER_OUTDATED = 5, /* the flow was not stored, because another peer owns a newer connection from the same client port */
+	ORDER_UNKNOWN = 4, /* the replica is stored, but cannot be taken over, because its target is unknown here */
+	ORDER_OUTDATED = 5, /* not stored, because another peer owns a newer connection from the same client port */
 };
 
 /* A command from user space that changes one flow. The program weir_order executes it. */
@@ -76,8 +76,8 @@ struct flow_order {
 	/* Only ORDER_ADOPT uses the fields below, unless a field's comment names other commands. */
 	__u8 state;
 	/*
-	 * Bits of enum flow_flag. Every command reads the FLOW_CLOSE_FLAGS bits. ORDER_REMOVE also reads FLOW_DELETED,
-	 * and ORDER_ADOPT reads all bits.
+	 * Bits of enum flow_flag. ORDER_ADOPT reads all of them. The other commands read only FLOW_CLOSE_FLAGS, except
+	 * that ORDER_REMOVE also reads FLOW_DELETED.
 	 */
 	__u8 flags;
 	__u8 answered;
@@ -87,7 +87,8 @@ struct flow_order {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
 		__u32 sequence_offset; /* flow.sequence_offset, if the flow is SNI-routed; used by all commands */
 	};
-	__u32 first_sequence; /* for a half-open flow: the sequence number of the client's first byte, see mode/proxy_protocol.h */
+	/* For a half-open flow, the sequence number of the client's first byte. See mode/proxy_protocol.h. */
+	__u32 first_sequence;
 	struct tunnel tunnel; /* copied from flow.tunnel; used by all commands */
 	__u64 packets[2]; /* indexed by enum direction */
 	__u64 bytes[2];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The structs that target selection uses besides the hash tables: connection counts, access lists, session persistence
- * and SYN retries. See abi.h for the layout rules.
+ * The structs for connection counts, access lists, session persistence and SYN retries, which are all used to select a
+ * target. See abi.h for the layout rules.
  */
 #ifndef WEIR_ABI_POOL_H
 #define WEIR_ABI_POOL_H

@@ -21,8 +21,8 @@
  * - PASSED_REWRITTEN: the kernel gets it translated, and does what a router does (ARP, ICMP, options, fragmentation).
  * - FORWARDED: it is sent as usual, and the reason is only counted.
  * - DROPPED: it is discarded, and for some reasons answered with an RST or an ICMP error (TOO_BIG, for example).
- * - DROPPED_ELSEWHERE: the packet is dropped for another cause, and this reason only counts it. Operators see the
- *   verdict as DROPPED. The reason is never passed to refuse(), and is_drop() returns false for it.
+ * - DROPPED_ELSEWHERE: like DROPPED, but the packet does not go through refuse(); a NIC may drop it, for example.
+ *   is_drop() returns false for these reasons. Operators see the verdict DROPPED.
  * - TAKEN: SNI routing has consumed it. SNI routing answers the client itself until it has a target, see sni/bind.h.
  *
  * To add a reason, append a row here and another in docs/reasons.md. AbiCheckTest prints the new ABI hash. Never
@@ -75,19 +75,25 @@
 	X(LINK_LOCAL, 21, PASSED_REWRITTEN, HARMLESS, "Packets to a link-local target. The kernel forwards them, which is slower.") \
 	/* The node adopted a connection mid-stream, without seeing its SYN, and chose the target by hash. */ \
 	X(PICKED_UP, 22, FORWARDED, HARMLESS, "Connections that began elsewhere were adopted: normal after a failover or a longer stop.") \
-	/* The flow table is full, so the packet's flow stays unconfirmed, which means that it can be evicted. */ \
+	/* The flow table is too full to protect this packet's flow from eviction. */ \
 	X(TABLE_FULL, 23, FORWARDED, WARN, "The flow table is full, so the records of new connections can be evicted: raise :max-connections, or shorten the timeouts. UDP may use half of the table.") \
 	/* The packet's new flow evicted a half-open flow that had not timed out. */ \
 	X(HALF_OPEN_EVICTED, 24, FORWARDED, WARN, "A SYN flood, or more concurrent handshakes than the flow table can hold.") \
-	/* A reply did not arrive on the interface that leads to its target, so it does not update the flow. */ \
+	/* A target's reply arrived on an unexpected interface. It may be forged, so it does not update the flow. */ \
 	X(REPLY_UNPROVEN, 25, FORWARDED, WARN, "Replies arrive on another interface than the route to the target uses: make the routing symmetric.") \
 	/* All targets of the group have weight zero, or the flow's target was removed. */ \
 	X(NO_TARGET, 26, DROPPED, BAD, "All weights of the group are zero, or the target was removed: see the reasons in the table of targets.") \
 	/* The group has targets, but none in the client's address family. */ \
 	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \
-	/* This client port already uses every usable target via another VIP, so replies would match two flows. */ \
+	/* \
+	 * The client uses one source port for connections to several VIPs. These connections need different \
+	 * targets, or their replies would look the same. No unused target is left for this connection. \
+	 */ \
 	X(REPLY_TAKEN, 28, DROPPED, BAD, "A client uses one port for two listeners, and no other target is free. It is served once the first connection ends.") \
-	/* A link-local target's interface is gone. Or a packet for it is too big, or has IP options or QinQ. */ \
+	/* \
+	 * A packet cannot be sent to a link-local target. Either the target's interface is gone, or the packet \
+	 * is too big, has IP options or has two VLAN tags. \
+	 */ \
 	X(LINK_UNREACHABLE, 29, DROPPED, BAD, "A link-local target’s interface is gone, or does not accept these packets.") \
 	/* The kernel refused to modify the packet, so the packet may be only partly translated. */ \
 	X(REWRITE_FAILED, 30, DROPPED, BAD, "The kernel refused to modify a packet: report this as a bug.") \
@@ -99,7 +105,7 @@
 	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
 	/* An operator, :on-unhealthy or :on-idle has ended the packet's connection; both ends get an RST. */ \
 	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
-	/* A packet from the network has a loopback address, or has too many VLAN 0 tags to be checked for one. */ \
+	/* A packet from the network has a loopback address, or hides its IP header behind too many VLAN 0 tags. */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
 	/* A client bypassed the VIP and addressed a target directly, which Weir's firewall forbids. */ \
 	X(PROTECTED, 36, DROPPED, WARN, "Hosts tried to reach targets directly, bypassing the listeners.") \
@@ -121,7 +127,7 @@
 	X(REJECTED, 44, DROPPED_ELSEWHERE, BAD, "No target is available, so the clients were refused: see the reasons in the table of targets.") \
 	/* A fragment overtook its datagram's first fragment, and was queued until the first fragment arrived. */ \
 	X(FRAGMENT_EARLY, 45, FORWARDED, HARMLESS, "Fragments that arrived before their first fragment and were held: the network reorders packets.") \
-	/* The flow table's buckets for this client address and port are full, and none of their flows can be evicted. */ \
+	/* The new flow's buckets in the flow table are full, and none of their flows can be evicted. */ \
 	X(NO_ROOM, 46, DROPPED, BAD, "Refused, because the flow table had no record to evict: raise :max-connections.") \
 	/* SNI routing dropped a segment, for example an early or damaged one. The sender will retransmit it. */ \
 	X(HELLO_DROPPED, 47, DROPPED, HARMLESS, "Early or damaged packets of connections that were waiting for their target. The client retransmits them.") \
@@ -131,7 +137,7 @@
 	X(TARGET_SILENT, 49, DROPPED, BAD, "Hellos were read, but no target answered in time: see the health of the routes’ targets.") \
 	/* This host answered a SYN itself, because the listener has SNI routes. */ \
 	X(SYN_ANSWERED, 50, TAKEN, HARMLESS, "New connections to a proxy with SNI routes. Far more of these than hellos indicate a SYN flood.") \
-	/* SNI routing consumed this packet, as the connection has no target yet. SYNs count as SYN_ANSWERED. */ \
+	/* SNI routing consumed a packet other than a SYN, because the connection has no target yet. */ \
 	X(HELLO_TAKEN, 51, TAKEN, HARMLESS, "Packets of connections that are waiting for their target. A few per connection are normal.") \
 	/* The ClientHello could not be read, and the listener has :when-no-name :reject; the client gets an RST. */ \
 	X(HELLO_REJECTED, 52, DROPPED_ELSEWHERE, HARMLESS, "Clients sent no readable hello in time, and were reset because of :when-no-name :reject.") \
@@ -139,17 +145,26 @@
 	X(NO_SOURCE_PORT, 53, DROPPED, BAD, "All source ports to a target are in use: add an address to :source-addresses.") \
 	/* A full NAT or DSR packet has no route, or has a route that only the kernel's stack can use. */ \
 	X(UNROUTABLE, 54, DROPPED, BAD, "In full NAT or direct server return, the data path has no usable route to the target or client.") \
-	/* A full NAT or DSR packet exceeds the path MTU. Or an ICMP error gives a full NAT target an MTU < 1280. */ \
+	/* \
+	 * A full NAT or DSR packet exceeds the path MTU. This reason also counts ICMP errors that are dropped \
+	 * because they report an MTU below 1280 to a full NAT target; see mode_may_report_mtu(). \
+	 */ \
 	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT or direct server return that exceed the path MTU. The senders got an ICMP error.") \
 	/* The TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error. */ \
 	X(TTL_EXPIRED, 56, DROPPED, HARMLESS, "Packets in full NAT or direct server return whose TTL expired here. The senders got an ICMP error.") \
-	/* The target must get the PROXY header first, but this packet could arrive before or without that header. */ \
+	/* The packet cannot be forwarded yet, because the target must receive the PROXY header first. */ \
 	X(HEADER_PENDING, 57, DROPPED, HARMLESS, "Packets that would have reached the target before the PROXY header, or opened a connection without it. They are retransmitted.") \
 	/* The packet's flow is not in the table yet: another CPU is inserting it, or an upgrade is copying it. */ \
 	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored or moved. They are retransmitted.") \
-	/* Counts a SYN that Weir challenged with an ACK during a SYN flood, and the RST that the client returns. */ \
+	/* \
+	 * During a SYN flood, Weir tests a client by answering its SYN with an ACK. A real client replies with \
+	 * an RST. This reason counts both the SYN and the RST. \
+	 */ \
 	X(SYN_CHALLENGED, 59, DROPPED, WARN, "During a SYN flood, clients must prove their address before they get a source port. Real clients do so at once.") \
-	/* A client's packet came before the SYN-ACK, and could disturb an older connection on the same NAT port. */ \
+	/* \
+	 * A client sent this packet before the target's SYN-ACK. Full NAT reuses source ports, so the target \
+	 * could mistake the packet for part of an older connection. \
+	 */ \
 	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
 	/* An :allow or :deny list refuses the client. */ \
 	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \
@@ -163,7 +178,7 @@
 	X(FRAGMENTED, 65, FORWARDED, HARMLESS, "IPv4 packets in full NAT or direct server return that exceed the path MTU and were fragmented, which is slower.") \
 	/* A packet has no equivalent in the other address family (RFC 7915). */ \
 	X(UNTRANSLATABLE, 66, DROPPED, WARN, "Packets that cannot be translated between IPv4 and IPv6, such as fragmented datagrams without a UDP checksum.") \
-	/* An ARP request or a neighbour solicitation for an address that another host has announced, see two_masters.h. */ \
+	/* An ARP or neighbour discovery request for an address that another host announced; see two_masters.h. */ \
 	X(OTHER_MASTER, 67, DROPPED, HARMLESS, "ARP or neighbor discovery requests that were dropped because another host has announced the same IP address. Check for two VRRP masters.")
 
 enum reason {

@@ -48,8 +48,8 @@ struct flow_entry {
 	struct flow_home home;
 	__s32 id;	 /* the likely id of the flow's record in the flow table; lookups try this id first */
 	/*
-	 * A bit mask of the states (enum flow_state) that the flow records of this client address and port may have. A
-	 * lookup for a state outside the mask fails at once, without searching the table.
+	 * A filter for lookups, with one bit per enum flow_state. A clear bit means that no flow from this client
+	 * address and port is in that state, so the table need not be searched.
 	 */
 	__u16 states;
 	__u16 direction; /* the enum direction of the packet that the key was built from */
@@ -106,7 +106,7 @@ struct choice {
 	__u32 group;
 	__u16 is_by_client; /* true if the Maglev slot was chosen by hashing only the client's address */
 	__u16 has_turn;	    /* true if the round robin counter chose the slot, see select/pool.h */
-	/* the client's key in the "first_choices" cache, if it still needs a session persistence entry; otherwise 0 */
+	/* with session persistence: a new client's key in the "first_choices" cache; 0 if the cache is not used */
 	__u32 client;
 };
 WEIR_ASSERT_SIZE(struct choice, 24);

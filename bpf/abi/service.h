@@ -39,10 +39,10 @@ enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
 	SERVICE_HAS_VIP = 4,	/* the listener has a VIP, and so can continue connections that began on another node */
-	SERVICE_SAME_PORT = 8,	/* the listener has several ports; portless targets use the packet's destination port */
+	SERVICE_SAME_PORT = 8,	/* multi-port listener: if a target has no port, keep the packet's destination port */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
-	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject, which rejects a client that sends no SNI name */
+	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject; reset the connection if its ClientHello is unreadable */
 	SERVICE_FULL_NAT = 128, /* :mode :full-nat */
 	SERVICE_HAIRPIN = 256,	/* :hairpin true */
 	SERVICE_PROXY_V1 = 512, /* send a PROXY protocol v1 header to the target; TCP only */
@@ -73,9 +73,8 @@ struct service {
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
 	/*
-	 * With SERVICE_CROSS_FAMILY: the listener's first IPv4 and first IPv6 VIP, as indices in the map "sources".
-	 * When a client and its target differ in address family, the VIP of the target's family can serve as the
-	 * translated source address. 0: the listener has no VIP of that family.
+	 * With SERVICE_CROSS_FAMILY: the VIPs that can be the source address when a packet is translated to IPv4 ([0])
+	 * or to IPv6 ([1]). Each is the listener's first VIP of that family, as an index in the map "sources"; 0: none.
 	 */
 	__u8 vips[2];
 	__u8 pad[2];

@@ -23,9 +23,9 @@ struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
 	/*
-	 * Describes the port's previous connection, which may still be in TIME-WAIT on the target; 0 if there is none.
-	 * The top 5 bits hold the top 5 bits of that connection's last TCP sequence number. The other 11 bits hold the
-	 * time at which TIME-WAIT began. See mode/source_port.h.
+	 * The port's previous connection, which may still be in TIME-WAIT on the target; 0 if there is none.
+	 * Bits 15-11: the top 5 bits of its last TCP sequence number.
+	 * Bits 10-0: the time at which TIME-WAIT began. See mode/source_port.h.
 	 */
 	__u16 rest;
 };
@@ -37,9 +37,9 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * A hash of the IP address of the last client that answered a SYN challenge. The answer proves that the address
-	 * is not spoofed. This field is unrelated to the slots above and only shares their struct: it is stored in the
-	 * port_set that the client's address selects. See flow/syn_challenge.h.
+	 * Remembers a client that answered a SYN challenge, and so proved that its address is not spoofed. The value
+	 * combines a hash of the address with the time. This field has nothing to do with ports, and only uses spare
+	 * room in this struct. See flow/syn_challenge.h.
 	 */
 	__u32 proof;
 };
@@ -71,7 +71,7 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	/* Of the ports tried so far that belong to half-open flows, the one that has been idle longest. */
+	/* The port whose half-open flow has been idle longest. */
 	struct port_offer oldest;
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */

@@ -12,7 +12,7 @@
  * and the TC program must do it.
  */
 #define HOP_BY_TC 0x40000000u	     /* the interface does not accept frames that XDP redirects */
-#define HOP_NO_NEIGHBOUR 0x80000000u /* the MAC is unknown: the kernel resolves it, and the next packet repeats the lookup */
+#define HOP_NO_NEIGHBOUR 0x80000000u /* the hop's MAC is unknown: let the kernel resolve it; retry on the next packet */
 #define HOP_NUMBER 0x3fffffffu
 
 /* Special values of hop.interface. */
@@ -43,7 +43,7 @@ struct target {
 	__be16 port; /* 0: keep the client's destination port */
 	__u8 family;
 	__u8 source;	    /* this host's address on the route to the target, as an index in the map "sources"; 0: not known */
-	__u32 interface;    /* the interface in the IPv6 zone ID of a link-local target; 0 for other targets */
+	__u32 interface;    /* the interface of a link-local IPv6 target (its zone ID); 0 for other targets */
 	__u32 network_bits; /* the prefix length of the target's network, if this host is directly connected to it; else 0 */
 	__u32 pad;
 };
@@ -91,11 +91,11 @@ struct target_counters {
 	 */
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
-	__u64 connections;	  /* the total number of flows that have been confirmed */
+	__u64 connections;	  /* the total number of flows that were ever established */
 	__s64 active;		  /* the current number of established and closing flows; for open connections, see struct load */
 	/*
-	 * The current number of unconfirmed flows. This includes flows that could not be confirmed because the table
-	 * was full.
+	 * The current number of flows that are not established yet. A flow also stays half open after its handshake if
+	 * the flow table has no room for another established flow.
 	 */
 	__s64 half_open;
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
@@ -125,7 +125,7 @@ WEIR_ASSERT_SIZE(struct connection_key, 8);
  * be negative.
  */
 struct connection_counts {
-	__u64 opened; /* the total number of flows that have been confirmed */
+	__u64 opened; /* the total number of flows that were ever established */
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */

@@ -17,9 +17,9 @@ static __always_inline bool is_forgeable(const struct flow *flow)
 }
 
 /*
- * Whether the table is too full for another forgeable flow, that is, a flow with an unverified client address.
- * Forgeable flows may fill at most half of the table. They are also refused once the number of all flows has reached
- * the high watermark.
+ * Whether the table is too full for another forgeable flow (see is_forgeable()). There are two limits:
+ * - All flows together may reach the high watermark, which is 3/4 of the table.
+ * - Forgeable flows alone may reach 2/3 of the high watermark, which is half of the table.
  */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {

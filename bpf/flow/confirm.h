@@ -18,7 +18,7 @@ enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
 	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
-	CONFIRM_REPLY_TAKEN, /* this client port reaches the same target via another VIP, so replies are ambiguous */
+	CONFIRM_REPLY_TAKEN, /* the client already has a flow from this port to this target, via another VIP */
 	CONFIRM_TABLE_FULL,
 };
 
@@ -50,7 +50,7 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 
 struct conflicts {
 	enum confirm_result result;
-	__u32 unevictable; /* the number of records that cannot be evicted and have the entry's hash tag */
+	__u32 unevictable; /* counts unevictable records with the same hash of client address and port */
 	/* With CONFIRM_AFTER_CLEANUP, these two fields hold the first 8 bytes and the id of the record to remove. */
 	__u64 obsolete_word;
 	__u64 obsolete;
@@ -156,7 +156,7 @@ static __always_inline enum confirm_result resolve_conflicts(struct flow_entry *
 	return CONFIRM_DONE;
 }
 
-/* Returns CONFIRM_DONE if the entry's flow can be confirmed. In that case it also removes obsolete records. */
+/* Checks the flow limits and removes obsolete records. Returns CONFIRM_DONE if the entry's flow can be confirmed. */
 static __always_inline enum confirm_result prepare_confirm(struct flow_entry *entry, const struct settings *settings)
 {
 	const struct expiry *expiry = expiry_find();
@@ -186,9 +186,8 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * Reset the start time of a half-open TCP flow. A UDP flow keeps its start time, or it would look newer than
-	 * flows that began after it. That order matters because session persistence sends a client to the target of its
-	 * newest flow.
+	 * A half-open TCP flow gets a new start time. A UDP flow does not, because it would then look newer than flows
+	 * that began after it. Session persistence relies on this order: it uses the target of a client's newest flow.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);

@@ -73,8 +73,8 @@ static __always_inline bool claim_slot(struct target_counters *counters, int slo
 }
 
 /*
- * The slow path of count_traffic(), for a proxy that has none of the slots in struct target_counters. Gives the proxy a
- * free slot if there is one. Otherwise counts the packet in the hash map "connections".
+ * The slow path of count_traffic(), for a proxy that has no slot in struct target_counters. Counts the packet in a free
+ * slot, which the proxy then keeps. If no slot is free, counts it in the hash map "connections".
  */
 __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direction direction, __u32 bytes)
 {
@@ -112,7 +112,7 @@ static __always_inline void count_traffic(struct target_counters *counters, __u3
 		count_traffic_without_slot(proxy, target, direction, bytes);
 }
 
-/* The slow path of count_handshake(), for a proxy that has no per-proxy counters in struct target_counters yet. */
+/* The slow path of count_handshake(), for a proxy that has no slot in struct target_counters. */
 __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum handshake_event event)
 {
 	struct target_counters *counters = counters_of(target);
@@ -136,9 +136,9 @@ __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum hand
 }
 
 /*
- * Counts a handshake event in the target's total, and also in the target's counter for this proxy. Circuit breakers
- * need the per-proxy counter, because a target without a configured port keeps each connection's destination port. Two
- * proxies can therefore reach different services on the same target.
+ * Counts a handshake event for the target, both in total and per proxy. Circuit breakers need the count per proxy,
+ * because two proxies can reach different services on one target. This happens if the target has no configured port, so
+ * that each connection keeps its destination port.
  */
 static __always_inline void count_handshake(struct target_counters *counters, __u32 proxy, __u32 target,
 					    enum handshake_event event)

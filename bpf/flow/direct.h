@@ -9,8 +9,8 @@
  *
  * First, a target may answer a SYN with a bare ACK, because it still has an old connection from the client's port,
  * usually in TIME-WAIT. Normally Weir forwards this ACK, and the client responds with an RST that removes the old
- * connection (RFC 9293 section 3.5.1). If the records show that the old connection is a direct one, Weir must not cause
- * this reset.
+ * connection (RFC 9293 section 3.5.1). But if the old connection is a direct one, the client may still be using it.
+ * Weir must not cause a reset in that case, so it sends the client's next SYN to another target.
  *
  * Second, the SYN-ACK of a new direct connection may match a flow that is left over from a connection to the VIP. Weir
  * must then forward the SYN-ACK without translating it.

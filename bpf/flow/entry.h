@@ -21,7 +21,7 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 }
 
 /*
- * Hashes a target's address and port. For a flow in FLOW_PER_DATAGRAM, the result is passed to flow_home() as its salt.
+ * Returns the salt for flow_home() that makes a flow's bucket depend on its target; see entry_locate_by_target().
  * "address" is the target's address, folded to 32 bits by address_word().
  */
 static __always_inline __u64 target_salt(const struct settings *settings, __be32 address, __be16 port)

@@ -83,9 +83,9 @@ __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 ha
 	event->flags |= flags;
 	event->handshake = handshake;
 	/*
-	 * The kernel wakes the user space reader only if the reader has consumed all earlier events. A wakeup costs
-	 * 765 ns, while writing an event costs only 38 ns. So the reader pauses after each batch, and events that
-	 * arrive during the pause need at most one wakeup. That limits wakeups to one in a few milliseconds.
+	 * This call may wake the user space reader, which is expensive: 765 ns, against 38 ns to write the event.
+	 * Wakeups are rare, however. The kernel sends none while earlier events are unread, and the reader pauses for a
+	 * few milliseconds after each batch.
 	 */
 	bpf_ringbuf_submit(event, 0);
 	return 0;

@@ -82,7 +82,8 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 
 /*
  * Chooses the position in the bucket for a new record. Prefers the position that the hash selects, or its neighbour,
- * because lookups try those two first. If both are taken, returns the least recently used position.
+ * because lookups try those two first. If both are taken, returns any free position, or else the one to evict.
+ * Returns -1 if there is neither.
  */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
@@ -148,9 +149,11 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 /*
  * Stores a record at a free position. The caller must hold the bucket's lock.
  *
- * The order of the writes matters. Writing the record's first 8 bytes makes the record visible to other CPUs, so they
- * are written after the rest of the record. bucket->inserts is incremented last. Otherwise another CPU could read the
- * new count, still see the position as free, and overwrite the record.
+ * Other CPUs read without the lock, so the order of the writes matters:
+ * 1. Write all of the record except its first 8 bytes.
+ * 2. Write the first 8 bytes, which makes the record visible.
+ * 3. Increment bucket->inserts. If this came earlier, another CPU could see the new count while the position still
+ *    looks free, and overwrite the record.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -58,7 +58,7 @@ static __always_inline bool acknowledges_client_fin(hook_context *context, const
 	       !((flow->fin_acknowledgment ^ bpf_ntohl(tcp->ack_seq)) & 0xffffff);
 }
 
-/* Whether a UDP flow began at least a second ago. */
+/* Whether a flow began at least a second ago. */
 static __always_inline bool is_a_second_old(const struct flow *flow, const struct settings *settings)
 {
 	return elapsed(flow->created, jiffies()) >= settings->hz;

@@ -31,8 +31,9 @@ static __always_inline __u64 source_difference(const struct flow *one, const str
 }
 
 /*
- * Whether a record matches the entry. The client's address and port must always match. The rest depends on the
- * direction: DIRECTION_FORWARD compares the VIP, and DIRECTION_REPLY compares the target and the translated source.
+ * Whether the record at position "way" matches the lookup key in "entry" and is in one of these states. The client's
+ * address and port are always compared. DIRECTION_FORWARD also compares the VIP. DIRECTION_REPLY also compares the
+ * target and the translated source.
  */
 static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry,
 				    enum direction direction, __u32 states)
@@ -67,8 +68,8 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Whether the record with this id has the entry's key, is in one of these states, and has not timed out. This function
- * is global, so that the verifier checks it only once.
+ * Whether the record with this id matches the lookup key in "entry", is in one of these states, and has not timed out.
+ * This function is global, so that the verifier checks it only once.
  */
 __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum direction direction, __u32 states)
 {
@@ -97,7 +98,7 @@ __noinline int bucket_search(struct flow_entry *entry, __u32 index, __u64 ways, 
 	return NO_FLOW;
 }
 
-/* Searches the bucket that the entry hashes to, and then any buckets that hold its overflow. */
+/* Searches the bucket that the lookup key in "entry" hashes to, and then the overflow buckets, if any. */
 __noinline int flow_search(struct flow_entry *entry, enum direction direction, __u32 states)
 {
 	if (!entry)
@@ -123,15 +124,15 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 }
 
 /*
- * Returns the id of the flow that matches the entry and is in one of these states, or NO_FLOW. DIRECTION_FORWARD
- * matches by client and VIP, and DIRECTION_REPLY matches by client and target.
+ * Finds a flow that matches the lookup key in "entry" and is in one of these states. Returns its id, or NO_FLOW.
+ * DIRECTION_FORWARD matches by client and VIP, and DIRECTION_REPLY matches by client and target.
  */
 static __always_inline int flow_find(struct flow_entry *entry, enum direction direction, __u32 states)
 {
 	return entry->states & states ? flow_search(entry, direction, states) : NO_FLOW;
 }
 
-/* Whether the table has no record of the entry's client, in any state. */
+/* Whether the hash tags prove that the flow table has no flow from the client address and port in "entry". */
 static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 {
 	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
@@ -160,9 +161,9 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
 	/*
-	 * This lookup matches a reply by its destination, which must be the client's address. So skip flows with full
-	 * NAT or DSR, for which flow->source is not 0. Full-NAT replies go to the translated source address, and DSR
-	 * replies bypass this host.
+	 * A reply cannot match a full-NAT or DSR flow here (flow->source is not 0 for those). This lookup expects
+	 * replies that are addressed to the client. Full-NAT replies go to the translated source address instead, and
+	 * DSR replies bypass this host.
 	 */
 	if (direction == DIRECTION_REPLY && flow->source)
 		return NULL;
@@ -172,12 +173,14 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 }
 
 /*
- * Looks up an established flow for the fast path. Within the flow's bucket, it tries the position that the hash
- * selects, then the adjacent position, and then up to two positions whose hash tag matches. NULL does not prove that
- * the flow is absent, so the caller must then use the general lookup. For IPv6, the caller must also compare the full
- * addresses, because this function compares only 32 bits of each address.
+ * Looks up an established flow for the fast path. It tries at most four positions in the bucket: the one that the hash
+ * selects, the adjacent one, and two whose hash tag matches. It can therefore miss a flow, so after NULL the caller
+ * must use the general lookup.
  *
- * "expected" is the record_family() that the flow probably has. It decides which positions are tried first.
+ * Only 32 bits of each address are compared. For IPv6, the caller must compare the full addresses.
+ *
+ * "expected" is the caller's guess whether the record is IPv4 or IPv6; see record_family(). The guess decides which
+ * positions are tried first.
  */
 static __always_inline struct flow *flow_find_established(const struct flow_home *home,
 							  const struct established_key *key, enum direction direction,

@@ -68,11 +68,10 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * Extend the lifetime of the persistence entry if it already points to this flow's server.
-		 *
-		 * An entry that the operator has cleared stays in the table as a tombstone (family 0). Extend the
-		 * tombstone too if this flow began before the entry was cleared. If the tombstone expired, this flow
-		 * would create a new entry, which would bind the client to its old server again.
+		 * Renew the stored entry without replacing it in two cases:
+		 * - It already points to this flow's server.
+		 * - An operator cleared it (family 0) after this flow began. The cleared entry must outlive the flow,
+		 *   or the flow would bind the client to its old server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

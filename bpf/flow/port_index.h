@@ -7,9 +7,9 @@
  * record. Slots can be stale, so a slot counts as taken only while its record still has that port. As a result, the
  * index needs no update when a flow ends, a slot cannot leak, and a stale slot cannot lead to the wrong connection.
  *
- * Slots are taken without a lock. A CPU searches the set, reserves a slot, and then increments the set's counter. If
- * another CPU has incremented the counter since the search began, both CPUs may have reserved the same port. The CPU
- * that notices this releases its slot.
+ * Slots are taken without a lock. A CPU reads the set's reservation counter, searches the set, reserves a slot, and
+ * increments the counter. If the counter has changed in the meantime, the CPU releases its slot again, because another
+ * CPU may have reserved the same port.
  */
 #ifndef WEIR_FLOW_PORT_INDEX_H
 #define WEIR_FLOW_PORT_INDEX_H
@@ -81,8 +81,8 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 }
 
 /*
- * Whether the destination in "key" is the flow's source NAT address, as it is for a target's reply. "vip" is the flow's
- * VIP, and "words" is the VIP's length in 32-bit words.
+ * Whether a reply, described by "key", is addressed to the flow's source NAT address. "vip" is the flow's VIP, and
+ * "words" is its length in 32-bit words.
  */
 static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
 				       const struct flow_key *key)
@@ -307,9 +307,8 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * The fast path's version of port_reserve(). It compares only the port numbers in the slots, and not the addresses of
- * their flows. It therefore succeeds only if no slot of the set has this port, or if only one slot has this port and no
- * flow uses that slot any more. Otherwise it returns NO_SLOT.
+ * A faster port_reserve() that compares only port numbers, not addresses. It handles two cases: no slot in the set has
+ * this port, or exactly one slot has it and is vacant. In all other cases it returns NO_SLOT.
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {

@@ -6,8 +6,9 @@
  *
  * A flow that may be affected is marked in flow.probes. Once the flow is idle, the expiry timer asks user space to send
  * an empty segment to both endpoints, because a BPF timer cannot send packets. An endpoint without a socket answers
- * with an RST, which closes the flow like any other RST. deleted.h also sends endpoint probes. The probes in
- * mode/proxy_guard.h are a separate mechanism, and do not use flow.probes.
+ * with an RST, which closes the flow like any other RST.
+ *
+ * Flows that an operator has deleted are probed too; see deleted.h. The probes in mode/proxy_guard.h are unrelated.
  */
 #ifndef WEIR_FLOW_PROBE_H
 #define WEIR_FLOW_PROBE_H
@@ -24,10 +25,10 @@ static __always_inline void probe_inherited(struct flow *flow)
 }
 
 /*
- * Schedules new keepalive probes if the flow was taken over from a peer. Call this when one endpoint sends a FIN or an
- * RST. The other endpoint may have sent its own FIN through the peer, before the takeover. Earlier probes could not
- * detect that FIN, because a half-closed connection still answers them. If the connection is now fully closed, the new
- * probes will show it.
+ * Restarts the keepalive probes of a flow that was taken over from a peer. Call this on a FIN or an RST.
+ *
+ * One endpoint may have sent its FIN before the takeover, so that only the peer saw it. Probes cannot detect a
+ * half-closed connection. But once the other endpoint has closed too, new probes can show that the connection is gone.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {

@@ -69,9 +69,9 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
- * Like record_read(), but for a flow of a :per-datagram listener. The target must be set in the entry, because these
- * flows are hashed by target too. The call replaces the entry's hash, so the entry cannot be used afterwards to look up
- * other kinds of flows.
+ * Like record_read(), but for a flow of a :per-datagram listener. The hash of such a flow includes its target, so the
+ * caller must set the target in the entry. This function overwrites the entry's hash, so do not reuse the entry to
+ * look up other kinds of flows.
  */
 static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
 {
@@ -82,7 +82,7 @@ static __always_inline bool record_read_per_datagram(struct flow_entry *entry, e
 }
 
 /*
- * Overwrites a record with the entry, which has the same addresses and ports. The caller must hold the bucket's lock.
+ * Writes the caller's changed copy of a flow ("entry") back into the bucket. The caller must hold the bucket's lock.
  */
 static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {
@@ -90,8 +90,8 @@ static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 w
 	struct flow *flow = &bucket->flows[way];
 
 	/*
-	 * Another CPU may have seen the SYN-ACK since the entry was copied from this record. In that case, do not
-	 * overwrite SYN_RECEIVED with the entry's stale SYN_SENT.
+	 * Another CPU may have seen the SYN-ACK since the caller copied the flow. Do not set the state back from
+	 * SYN_RECEIVED to SYN_SENT.
 	 */
 	if (entry->flow.state == FLOW_SYN_SENT && flow->state == FLOW_SYN_RECEIVED)
 		return;
@@ -103,8 +103,8 @@ static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 w
 }
 
 /*
- * Writes the entry to the record at entry->id, provided that the record is still the same flow and is in one of these
- * states.
+ * Writes the caller's copy of a flow ("entry") to the table at position entry->id. Returns false unless that position
+ * still holds the same flow, in one of these states.
  */
 __noinline bool record_store(struct flow_entry *entry, __u32 states)
 {
@@ -122,9 +122,8 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
 	/*
-	 * Skip the write if another CPU has changed the flow's target since the entry was read. The second has_key()
-	 * call detects this, because the key for replies contains the target. A removal (state FLOW_NONE) goes ahead
-	 * even if the target has changed.
+	 * An update requires that no other CPU has changed the flow's target. The key for replies contains the target,
+	 * so compare that key too. A removal (state FLOW_NONE) does not depend on the target.
 	 */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
@@ -145,8 +144,8 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 }
 
 /*
- * Writes an entry back to its record, which must be in one of these states. If the entry's state is FLOW_NONE, frees
- * the record instead. Returns false if the record no longer exists.
+ * Writes the caller's copy of a flow ("entry") back to the table, or frees the flow if the copy's state is FLOW_NONE.
+ * Returns false if the table no longer has the flow in one of these states, or if an update finds a changed target.
  */
 static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 {
@@ -156,7 +155,7 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 		return true;
 	id = flow_search(entry, DIRECTION_FORWARD, states);
 	if (id < 0)
-		return false; /* keep entry->id: track_close_after_race() uses it to find the record */
+		return false; /* leave entry->id unchanged, because track_close_after_race() needs it */
 	entry->id = id;
 	return record_store(entry, states);
 }
@@ -176,9 +175,8 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 }
 
 /*
- * Frees a record, unless it has changed since the caller read it. "word" (the record's first 8 bytes) and "seen" (its
- * timestamp) are the values that the caller read. Returns -1 if the record was not freed. Otherwise returns flow.owner,
- * which for a replica identifies the peer that forwards the flow.
+ * Frees a record, unless it has changed since the caller read its first 8 bytes ("word") and its timestamp ("seen").
+ * Returns flow.owner, or -1 if nothing was freed. The owner of a replica is the peer that forwards the flow.
  */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {

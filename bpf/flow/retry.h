@@ -60,9 +60,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * With session persistence, the first target gets 1.5 s to answer. Another target is then tried only at the
-	 * client's second SYN retransmission, up to 3 s after the first SYN. The half-open flow must still exist at
-	 * that time, so the longer wait is used only if the SYN timeout exceeds 3 s.
+	 * The longer wait delays the retry until the client's second retransmission, up to 3 s after the first SYN. Use
+	 * it only if the half-open flow will not have expired by that time.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);

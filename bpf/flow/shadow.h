@@ -10,10 +10,7 @@
 #include "flow/record.h"
 #include "select/listener.h"
 
-/*
- * Whether the flow's listener accepts several ports. If so, packets keep their destination port when they are
- * forwarded, unless the target is configured with a port of its own.
- */
+/* Whether the flow's listener has several ports. Such a listener keeps a packet's destination port by default. */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
 	const struct service *service =
@@ -38,9 +35,8 @@ static __always_inline void shadow_infer_header(struct flow_entry *entry)
 /*
  * Looks up this node's index for the target of a replicated flow. Returns false if this node has no such target.
  *
- * Two configured targets can match. For example, a flow from VIP port 80 to 10.0.0.1:80 matches both the target
- * 10.0.0.1:80 and the target 10.0.0.1 without a port. If both exist, the target without a port is chosen only if the
- * flow's listener has several ports.
+ * A flow from VIP:80 to 10.0.0.1:80 can match two targets: 10.0.0.1:80, and 10.0.0.1:any, which keeps the port. If both
+ * are configured, a listener with several ports gets 10.0.0.1:any, and a listener with one port gets 10.0.0.1:80.
  */
 __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {

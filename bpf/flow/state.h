@@ -4,37 +4,41 @@
  * packet opens begins in SYN_SENT, PICKED_UP, UDP_NEW or PER_DATAGRAM. A flow that a peer replicates begins in
  * SHADOWED. abi/flow.h describes each state.
  *
- * "Confirmed" means ESTABLISHED, CLOSING or SILENT (idle beyond its timeout). "Half open" includes PICKED_UP (first
- * seen in mid-stream) and GUEST (validated, but the table is full). A REPLACED flow has ended, and waits for the expiry
- * timer to free its record.
+ * Terms used in the table:
+ * - Confirmed: ESTABLISHED, CLOSING or SILENT. A SILENT flow has been idle for longer than its timeout.
+ * - Half open: opened by a packet, but not confirmed. This includes PICKED_UP (first seen in mid-stream) and GUEST.
+ * - Validated: the flow's packets meet the condition for confirming it, see mode/mode_lifecycle.h.
+ * - REPLACED: the flow has ended, and the expiry timer will free its record.
  *
  *   from                     event                                                         to
  *   half open except GUEST   ON_SYN_ACK         the target accepts                         SYN_RECEIVED
  *   UDP_NEW                  ON_UDP_REPLY       the target answers                         UDP_ANSWERED
  *   PICKED_UP                ON_EARLY_FIN       the client closes before any reply         PICKED_UP_FIN
- *   half open, SHADOWED      ON_CONFIRM         it is validated, see mode/mode.h           ESTABLISHED
+ *   half open, SHADOWED      ON_CONFIRM         it is validated                            ESTABLISHED
  *   half open                ON_TABLE_FULL      it is validated, but the table is full     GUEST
  *   GUEST                    ON_GUEST_FIN       the target closes                          GUEST_CLOSING
- *   half open, SHADOWED      ON_REMOVE          an RST, reselection, a peer's report       NONE
+ *   half open, SHADOWED      ON_REMOVE          e.g. an RST, or a retry on a new target    NONE
  *   ESTABLISHED              ON_TARGET_RST      the target resets                          CLOSING
- *   ESTABLISHED              ON_CLOSE           a FIN, or the client's RST                 CLOSING, once both ends have closed
- *   CLOSING                  ON_DATA_AFTER_RST  traffic a second after an RST              ESTABLISHED, unless both sent a FIN
+ *   ESTABLISHED              ON_CLOSE           a FIN, or the client's RST                 CLOSING, if both ends closed
+ *   CLOSING                  ON_DATA_AFTER_RST  traffic 1 s or more after an RST           ESTABLISHED, unless both
+ *                                                                                          ends have sent a FIN
  *   CLOSING                  ON_RESTART         the same target gets a new connection      ESTABLISHED
  *   ESTABLISHED              ON_IDLE            the timeout has passed                     SILENT
- *   SILENT                   ON_ACTIVE          a packet                                   ESTABLISHED
- *   confirmed                ON_END             expiry, a new connection, an operator      REPLACED
+ *   SILENT                   ON_ACTIVE          a packet arrives                           ESTABLISHED
+ *   confirmed                ON_END             it expires, is replaced or is deleted      REPLACED
  *   confirmed                ON_ADOPT_CLOSING   it closed on a peer or before an upgrade   CLOSING
  *   confirmed                ON_ADOPT_ENDED     it ended in the pre-upgrade table          REPLACED, not reported
  *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently           REPLACED, not reported
- *   REPLACED                 ON_FORGET          a new flow has the same key                REPLACED, with its client erased
+ *   REPLACED                 ON_FORGET          a new flow has the same key                REPLACED, client erased
  *
  * ON_FLAGS, ON_REOPENING_ENDED and ON_FIRST_PACKET change only flags. Half-open flows also end by timeout or eviction.
  * A flow in PER_DATAGRAM is never validated.
  *
- * Sequence numbers are not tracked, because that would cost a write for each packet. So a client's FIN or RST may be
- * forged, and must not move a connection to another target. For that reason, a client's RST alone only sets a flag, and
- * CLOSING only shortens the timeout. A SYN replaces a flow at once only if the flow has FLOW_CLOSED_BY_TARGET, which
- * only a packet from the target can set.
+ * A client's FIN or RST may be forged. Weir cannot tell, because tracking sequence numbers would cost a write for each
+ * packet. These rules keep a forged packet from moving a connection to another target:
+ * - A client's RST alone only sets a flag.
+ * - CLOSING only shortens the timeout.
+ * - A new SYN replaces a flow at once only if the target has closed that flow (FLOW_CLOSED_BY_TARGET).
  */
 #ifndef WEIR_FLOW_STATE_H
 #define WEIR_FLOW_STATE_H
@@ -186,8 +190,11 @@ static __always_inline int ports_held(const struct flow *flow, __u8 state)
 }
 
 /*
- * Counts and reports a change of a confirmed flow. open_delta is the change of is_open(): -1, 0 or 1. UDP has no FIN,
- * so a UDP flow is reported as closed when it exceeds its idle timeout, and as a new flow if its traffic resumes.
+ * Updates the counters and notifies user space after a confirmed flow has changed. open_delta is the new value of
+ * is_open() minus the old one.
+ *
+ * UDP has no FIN, so a UDP flow is reported as closed when it exceeds its idle timeout. If its traffic resumes, it is
+ * reported as a new flow.
  */
 static __always_inline void account_change(__u32 id, struct flow *flow, __u8 from, __u8 to, int open_delta,
 					   bool is_reported)
@@ -226,7 +233,7 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 
 #pragma clang loop unroll(disable)
 	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
-		barrier_var(event); /* stops the compiler from precomputing each event's result on the BPF stack */
+		barrier_var(event); /* saves BPF stack: the compiler would precompute a result for each event */
 		barrier_var(added);
 		current = flow_word(flow);
 		next = flow_next(current, event, added);
@@ -246,9 +253,11 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 }
 
 /*
- * Applies an event to a confirmed flow. Returns the previous state, or FLOW_NONE if nothing changed. "word" is the
- * record's first 8 bytes as the caller's lookup saw them. If the record has been reused for another client since then,
- * nothing changes. If several CPUs end a flow at once, only one of them counts the end.
+ * Applies an event to a confirmed flow. Returns the previous state, or FLOW_NONE if nothing changed. If several CPUs
+ * end a flow at once, only one of them counts the end.
+ *
+ * The caller passes the first 8 bytes of the flow's record in "word", as read during the lookup. They reveal whether
+ * the record has since been reused for another client. In that case, nothing changes.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -314,11 +323,11 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 }
 
 /*
- * Whether this flow is to be reset when it is idle. That applies to TCP connections of a proxy with :on-idle :reset.
+ * Whether to reset this flow when it is idle. Only TCP connections of a proxy with :on-idle :reset are reset.
  *
- * A flow taken over from a dead peer (FLOW_PROMOTED) is exempt until this node sees one of the flow's packets. The flow
- * may only look idle here, because the peer's data path keeps forwarding if just its Java process has died. If the
- * peer's whole host has died, the answer to a keepalive probe (flow/probe.h) arrives here and ends the exemption.
+ * A flow taken over from a peer (FLOW_PROMOTED) is exempt until one of its packets arrives here. The reason is that a
+ * peer whose Java process has died still forwards packets, so a busy flow can look idle here. If the peer's whole host
+ * has died, the exemption ends when a keepalive probe is answered (see flow/probe.h).
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

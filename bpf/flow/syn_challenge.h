@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Protects the source ports of real handshakes from a flood of forged SYNs. Full NAT has a limited number of source
- * ports per target, and a flood would reassign each of them before a distant client can complete its handshake.
+ * Verifies client addresses during a SYN flood. Full NAT has a limited number of source ports per target. When none is
+ * free, a new SYN takes the port of a half-open flow. A flood of forged SYNs could thus take a real client's port
+ * before that client completes its handshake.
  *
- * So a SYN may take the port of a recent half-open flow only if the SYN's source address is verified. Any other SYN
- * gets a challenge: an ACK with a secret number, as if from a socket in TIME-WAIT. A real client answers with an RST
- * that has this number (RFC 9293 section 3.10.7.3), and sends its SYN again. Nothing is stored until that RST arrives.
+ * To prevent this, only a SYN from a verified address may take the port of a recent half-open flow. An unverified
+ * client gets a challenge instead: an ACK with a secret number, as if from a socket in TIME-WAIT. A real client answers
+ * with an RST that has this number (RFC 9293 section 3.10.7.3), and sends its SYN again. Nothing is stored until that
+ * RST arrives.
  */
 #ifndef WEIR_FLOW_SYN_CHALLENGE_H
 #define WEIR_FLOW_SYN_CHALLENGE_H
@@ -30,9 +32,8 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns a pointer to the stamp that records when this client address last answered a SYN challenge. A stamp is
- * hash(address) + time / PROOF_SECONDS. Also sets *present to the stamp for the current time. The caller stores that
- * value if the client has answered correctly.
+ * Returns the slot that records when this client address last answered a SYN challenge. Sets *present to the value that
+ * the slot would hold if the client answered now: hash(address) + time / PROOF_SECONDS.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The layout of the flow table. The table is keyed by a hash of the client's address and port. (A full-NAT reply does
- * not contain the client's address and port, so flow/port_index.h looks them up first.) The hash selects a bucket, a
+ * The flow table is a hash table with one record per flow. A hash of the client's address and port selects a bucket, a
  * preferred position ("way") in the bucket, and a 16-bit tag. Most flows are at their preferred position, so a lookup
  * reads one cache line, or two for IPv6. Other flows are found by searching the bucket's tags. If a bucket is full of
- * confirmed flows, new flows overflow into the next bucket. A flow's id consists of its bucket and position, and never
- * changes.
+ * confirmed (established) flows, new flows overflow into a neighbouring bucket. A flow's id consists of its bucket and
+ * position, and never changes.
+ *
+ * A full-NAT reply does not contain the client's address and port. Its flow is found through flow/port_index.h.
  *
  * Concurrency:
  * - Records are inserted and freed under their bucket's lock. Half-open and replicated flows are also read and changed
@@ -27,7 +28,7 @@
 #define BUCKETS_TRIED 16 /* the most buckets searched for one flow; the bucket count is a multiple of this */
 #define NO_FLOW -1
 
-/* The hash tag of a bucket position that holds no flow record, but the IPv6 addresses of the previous record. */
+/* An IPv6 flow fills two positions in a bucket. This tag marks the second one, which holds the flow's addresses. */
 #define TAG_V6_ADDRESSES 1
 
 /*
@@ -101,9 +102,8 @@ static __always_inline struct flow *flow_at(__u32 id)
 }
 
 /*
- * Returns the IPv6 addresses of the flow at position "way" in the bucket. They are stored in the next position, after
- * the flow's record. Do not use the result for a flow that has only IPv4 addresses: it then points at an ordinary flow
- * record.
+ * Returns the IPv6 addresses of the flow at position "way", which are stored in the next position. For an IPv4-only
+ * flow, the result is meaningless and must not be used.
  */
 static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
 {

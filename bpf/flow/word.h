@@ -65,12 +65,11 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 }
 
 /*
- * Validates a lock-free read of a flow record, like a seqlock's retry check. Returns whether the record still belongs
- * to the same client. "word" is the record's first 8 bytes, as read earlier.
+ * Whether a flow record still belongs to the same client after a lock-free read, like a seqlock's retry check. "word"
+ * is the record's first 8 bytes from the start of that read. This function reloads them and compares the client.
  *
- * The caller must compute "digest" from every field that it has read. This function reloads the first 8 bytes from an
- * address that depends on "digest". That address dependency acts as a read barrier: even a weakly ordered CPU (arm64)
- * must read the fields before it reloads the 8 bytes.
+ * "digest" must be computed from every field that the caller has read. It acts as a read barrier: the address of the
+ * reload depends on it, so even a weakly ordered CPU (arm64) must read those fields first.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

@@ -21,8 +21,8 @@ enum step {
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
 	/*
-	 * The packet is replaced with a probe that tests whether the target still has the flow's connection. If
-	 * forwarded, the packet itself could open a new connection at the target without a PROXY header.
+	 * The client's packet could open a new connection at the target without a PROXY header. So the packet is
+	 * replaced with a probe, which tests whether the target still has the original connection.
 	 */
 	STEP_GUARD_PROBE,
 	STEP_CONFIRM,

@@ -74,9 +74,8 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
 		return 0;
 	/*
-	 * bpf_l4_csum_replace() does not add the address change to skb->csum, the sum over the whole packet. In IPv4,
-	 * the updated header checksum cancels the address change out, so the sum stays correct. IPv6 has no header
-	 * checksum, so update skb->csum here.
+	 * Add the address change to skb->csum (the sum over the whole packet); bpf_l4_csum_replace() does not do this.
+	 * IPv4 needs no update, because its new header checksum cancels out the address change.
 	 */
 	if (v6)
 		hook_update_checksum(context, address_delta);
@@ -111,8 +110,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Zero the old IP header, to subtract it from skb->csum (the checksum of the whole packet). An IPv4 header
-	 * already sums to zero, so it needs this step only if options have just been removed from it.
+	 * Subtract the old IP header from skb->csum (the sum over the whole packet) by overwriting it with zeros.
+	 * Skip this for an IPv4 header that had no options, because it already sums to zero.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
@@ -147,10 +146,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	/*
-	 * obstacle_of() finds out why a packet cannot be redirected straight to its next hop. Most packets can be, so
-	 * call it only after these cheaper tests.
-	 */
+	/* Most packets can go straight to their next hop. Two cheap tests let them skip the slower obstacle_of(). */
 	if (is_fragment(packet) || hop_obstacle(packet, &scratch->rewrite.hop))
 		obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;

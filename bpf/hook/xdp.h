@@ -87,7 +87,7 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 	return check;
 }
 
-/* At TC, this function updates skb->csum. XDP has no such checksum of the whole packet, so it does nothing here. */
+/* Does nothing, because XDP keeps no checksum of the whole packet. The TC version updates skb->csum. */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta)
 {
 	(void)context;

@@ -10,8 +10,9 @@
  * - The client's RST is handled as in nat.h.
  *
  * This host never sees the SYN-ACK, so it cannot verify the client's address. DSR flows therefore share the quota that
- * limits UDP flows in the flow table; see flow/capacity.h. A packet without a flow record is still forwarded. A hash
- * selects its target, and gives the same result on every node.
+ * limits UDP flows in the flow table; see flow/capacity.h.
+ *
+ * A packet whose flow is not in the table is still forwarded. Every node selects the same target for it, by a hash.
  */
 #ifndef WEIR_MODE_DSR_H
 #define WEIR_MODE_DSR_H
@@ -21,8 +22,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of a client's first TCP window, in bytes. The ACK that ends the handshake may be lost, so a later
- * ACK also confirms the flow, if its sequence number is less than this far past the SYN.
+ * The assumed size of a client's first TCP window, in bytes. Any ACK with a sequence number in this window confirms a
+ * half-open flow, because the ACK that ends the handshake may have been lost.
  */
 #define FIRST_WINDOW 65536
 
@@ -44,9 +45,8 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * A DSR flow must not be found by lookups in the reply direction. Otherwise two flows from the same client port
-	 * to the same target, through different VIPs, would conflict. So give the flow a NAT source address, but leave
-	 * its NAT source port 0, which no real reply can match.
+	 * Hide the flow from reply lookups: set its NAT source address and leave its NAT source port 0, which matches
+	 * no real reply. If reply lookups found DSR flows, two flows that differ only in their VIP would conflict.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Full NAT replaces both the destination and the source of a client's packets. The target replies to an address of this
- * host, so it needs no route to the client through this host. A flow is confirmed and closed as in nat.h.
+ * host, so it needs no route to the client through this host. Connection tracking works as in plain NAT (nat.h).
  *
- * With MODE_CROSS_FAMILY, the client and the VIP have one address family, and the target and the source address have
- * the other.
+ * Full NAT can also translate between IPv4 clients and IPv6 targets, or the reverse (MODE_CROSS_FAMILY).
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H
@@ -34,11 +33,6 @@ static __always_inline bool is_in_network_of(const struct target *target, const 
 	return bits > 64 ? !high && !(low >> (128 - bits)) : bits && !(high >> (64 - bits));
 }
 
-/*
- * Whether a target is on this host. Weir normally does not translate the source address for a local target. The
- * translation is unnecessary, because the target's replies pass through the data path anyway. It is also harmful: the
- * target's incoming packets would have a local source address, so the kernel would drop them as martians.
- */
 __noinline bool is_on_this_host(struct target *target)
 {
 	return target && (address_is_loopback(target->family, target->address) ||
@@ -52,12 +46,13 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * Translate the source if the client and the target are both on this host, as when a Kubernetes node calls its
-	 * own API server. This lets the connection survive a failover. After a failover, the client's packets go to the
-	 * peer that now has the VIP, and the peer forwards them back to this host. Without translation, they would
-	 * still have this host's address as their source, so the kernel would drop them.
+	 * A target on this host normally needs no source NAT, because its replies pass through the data path anyway.
+	 * Source NAT would even do harm: the kernel drops incoming packets that have a local source address.
 	 *
-	 * A client with a loopback address needs no translation, because its packets never leave this host.
+	 * The exception is a client with the target's own address, such as a Kubernetes node that calls its own API
+	 * server. After a failover, this client's packets travel to the VIP's new host and back. The kernel would drop
+	 * them if they still had the client's address as their source, so source NAT must replace it. A loopback client
+	 * is not affected, because its packets never leave this host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -65,8 +60,8 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Chooses a VIP as the NAT source address for IPv4/IPv6 translation. The candidate is the listener's first VIP in the
- * target's address family. Returns its index in the map "sources", or SOURCE_NONE if it is outside the target's subnet.
+ * Chooses the NAT source address for IPv4/IPv6 translation: the listener's first VIP in the target's address family.
+ * Returns the VIP's index in the map "sources", or SOURCE_NONE if the VIP is outside the target's subnet.
  */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
@@ -79,9 +74,6 @@ static __always_inline __u8 vip_for_other_family(const struct service *service, 
 /*
  * Sets up a new flow for full NAT and chooses its NAT source address. may_be_local is false if the target is known to
  * be on another host.
- *
- * The address that the client connected to can be the NAT source address only if this host owns it. A VIP is assumed to
- * be owned. A listener without a VIP also accepts packets for other hosts, so its destination address is checked.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
 						  const struct target *target, bool may_be_local)
@@ -96,10 +88,11 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the NAT source address in two cases:
-	 * - The VIP is in the target's subnet.
-	 * - The target is on this host, so no route supplies a source address. A local target gets full NAT only for
-	 *   local clients (see translates_source()). The client has reached the VIP, so the target can reach it too.
+	 * Use the VIP as the NAT source address if it is in the target's subnet. Also use it for a target on this host,
+	 * because no route supplies a source address for such a target.
+	 *
+	 * On a listener without a VIP, the client's destination address serves as the VIP. That address may belong to
+	 * another host, so use it only if this host owns it.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
@@ -114,9 +107,11 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 }
 
 /*
- * Builds the flow table key for a reply in full NAT. The reply does not contain the client's address, so the address is
- * read from the flow that the port index lists for the reply's destination port. Returns false if there is no such
- * flow. That read takes no lock. If the flow changes concurrently, the resulting key simply matches nothing.
+ * Builds the flow table key for a reply in full NAT. The key needs the client's address, which the reply does not
+ * contain. So this function finds the flow by its NAT source port, and copies the address from the flow. Returns false
+ * if no flow uses that port.
+ *
+ * The flow is read without a lock. If it changes meanwhile, the key simply matches nothing.
  */
 __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struct flow_key *key)
 {
@@ -144,8 +139,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * Set the key's VIP to the reply's destination. That is correct for a flow that uses its VIP as the NAT source
-	 * address (SOURCE_VIP). For other flows, the lookup ignores the key's VIP.
+	 * If the flow uses its VIP as the NAT source address, the reply's destination is that VIP. For any other flow,
+	 * the lookup ignores the VIP in the key.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -179,8 +174,8 @@ static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Sets the source of an ICMP error to the flow's address after translation. This also applies to an error from a
- * router, because the network might drop the forwarded error if it kept the router's source address.
+ * Gives an ICMP error the same source address as the flow's translated packets. This applies even if a router sent the
+ * error, because the network might drop a packet from this host that has the router's address as its source.
  */
 static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
 {
@@ -205,9 +200,10 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet could end up in another client's old connection at the target. This can happen because NAT
- * source ports are reused. Until the target answers with a SYN-ACK, it may still have the old connection on this flow's
- * port. In the opposite direction, is_direct_reply() keeps the old connection's data from reaching the new client.
+ * Whether a client's packet could end up in another client's old connection at the target. NAT source ports are reused,
+ * so the target may still have an old connection on this flow's port. Only the target's SYN-ACK rules that out.
+ *
+ * Replies have the same problem, which is_direct_reply() handles.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -216,8 +212,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Handles a FIN in a full NAT flow. If the target closes first, its socket enters TIME-WAIT, which blocks reuse of the
- * flow's NAT source port. This function then marks the port as being in TIME-WAIT.
+ * Marks a flow's NAT source port as being in TIME-WAIT if the target closes the connection first. The port cannot be
+ * reused while the target's socket is in that state.
  *
  * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */

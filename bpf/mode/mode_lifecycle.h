@@ -13,9 +13,9 @@
 #include "mode/splice.h"
 
 /*
- * Whether the fast path can continue this flow's handshake. There are two conditions. First, the SYN-ACK and the ACK
- * must need only their addresses and ports rewritten. Second, flow->answered must still have its initial value. That
- * field records handshake events, such as a refused SYN.
+ * Whether the fast path can continue this flow's handshake. It can if both of these hold:
+ * - Only addresses and ports need rewriting.
+ * - flow->answered records no special event, such as a refused SYN.
  */
 static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 {
@@ -128,9 +128,10 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 }
 
 /*
- * Whether a client's packet is a valid answer to a SYN challenge (flow/syn_challenge.h). To test whether a SYN's source
- * address is forged, Weir replies with an ACK that has a secret number. A real client answers with a matching RST, and
- * this function then marks its address as verified.
+ * Whether a packet proves that the client's address is not forged. If so, marks the address as verified.
+ *
+ * To ask for proof, Weir answers a SYN with an ACK that carries a secret number (flow/syn_challenge.h). A real client
+ * returns the number in an RST.
  */
 __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 {
@@ -205,9 +206,9 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether a client's packet on this established flow must be replaced with a probe (see mode/proxy_guard.h). This is
- * necessary if forwarding the packet could make the target accept a new connection that has no PROXY header. The probe
- * is an empty SYN-ACK that tests whether the target still has the old connection.
+ * Whether a client's packet on an established flow must be replaced with a probe. If the target has closed its socket,
+ * the packet could open a new connection without a PROXY header. The probe, an empty SYN-ACK, tests whether the socket
+ * still exists. See mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -215,9 +216,8 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Whether a client's packet must be replaced with a probe (see mode/proxy_guard.h). This is necessary if forwarding the
- * packet could make the target accept a connection that has no PROXY header. The flow in scratch->entry must be half
- * open or replicated from a peer.
+ * Like mode_confirmed_needs_probe(), but for a flow that is half open or was replicated from a peer. The flow is in
+ * scratch->entry.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
@@ -320,8 +320,7 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
  * Whether a target's packet acknowledges the client's FIN. Once the target has done so and has sent its own FIN, the
  * connection is closed, and the client's next SYN may replace the flow.
  *
- * A SYN alone must never replace an SNI-routed (spliced) flow; only a complete handshake may. So this function returns
- * false for spliced flows.
+ * Always false for an SNI-routed (spliced) flow, because only a complete handshake may replace such a flow.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

@@ -62,8 +62,8 @@ static __always_inline bool mode_proxies_listener(const struct service *service)
 }
 
 /*
- * Whether a packet for this listener must be passed to the SYN proxy (the program weir_hello). The result is valid only
- * if the packet does not belong to a flow with a completed handshake.
+ * Whether a packet for this listener must be passed to the SYN proxy (the program weir_hello). Do not use this for
+ * packets of a flow whose handshake is complete.
  */
 static __always_inline bool mode_hands_over_listener(const struct service *service)
 {

@@ -44,8 +44,8 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 }
 
 /*
- * The fast path's version of mode_rewrite(), for a record in the flow table. A full-NAT reply is addressed to the
- * flow's source NAT address and port. This function reads them from the reply, which avoids a map lookup.
+ * The fast path's version of mode_rewrite(). "flow" must point into the flow table. For a full-NAT reply, this saves a
+ * map lookup by taking the source NAT address and port from the packet's destination.
  */
 static __always_inline void mode_rewrite_fast(struct rewrite *rewrite, const struct flow *flow,
 					      const struct packet *packet, enum direction direction,
@@ -76,9 +76,9 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Orders memory reads by creating a data dependency. mode_rewrite() reads flow fields without a lock, and
- * flow_is_unchanged() then checks that the record was not reused meanwhile. This function returns a value computed from
- * all those fields. Passing that value to flow_is_unchanged() keeps the CPU from running the check before the reads.
+ * Returns a value that depends on every flow field that mode_rewrite() has read. These reads take no lock, so
+ * flow_is_unchanged() must check afterwards that the flow was not replaced by another. It takes this value as an
+ * argument, which keeps the CPU from running the check before the reads.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
@@ -184,9 +184,10 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 /* The following functions are for ICMP errors. */
 
 /*
- * Fills in scratch->rewrite for an ICMP error about a half-open flow. Before the SYN-ACK, the error can only quote the
- * SYN. With the PROXY protocol, the SYN's sequence number was shifted to make room for the PROXY header. The rewrite
- * must undo that shift in the quoted SYN.
+ * Fills in scratch->rewrite for an ICMP error about the flow in scratch->entry.
+ *
+ * In state FLOW_SYN_SENT, the packet that the error quotes is the SYN. With the PROXY protocol, Weir shifted that SYN's
+ * sequence number to make room for the PROXY header, so the rewrite must undo the shift.
  */
 static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
 {

@@ -14,8 +14,7 @@
 /*
  * Whether a target's replies to this client would pass through the data path, as NAT requires.
  *
- * - If the client has a loopback address, the target must have one too. The two may be equal, because all packets then
- *   pass through the loopback interface.
+ * - A client with a loopback address needs a target with a loopback address, which may be the same address.
  * - Any other client must not have the target's address, or the target would deliver the replies to itself.
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
@@ -78,15 +77,15 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 }
 
 /*
- * Applies a client's packet to its half-open flow, and returns whether the packet confirms the flow.
+ * Updates a half-open flow for a client's packet. Returns whether the flow can now be confirmed (become established).
  *
- * A TCP flow is confirmed when the client acknowledges the target's SYN-ACK. A client's RST may be forged, so it
- * removes the flow only during the handshake, when a retransmitted SYN can open the flow again. A flow in FLOW_GUEST is
- * past its handshake, and is half open only because the table was full. An RST therefore does not remove it.
+ * TCP: the client confirms the flow by acknowledging the target's SYN-ACK. A client's RST may be forged, so it removes
+ * the flow only during the handshake, when a retransmitted SYN can open the flow again.
  *
- * UDP has no handshake that verifies the client's address. A UDP flow is confirmed by a datagram that follows a reply,
- * or by any datagram at least a second after the first. So neither a single query nor a flood of single datagrams
- * confirms a flow.
+ * UDP: the client confirms the flow by sending another datagram, either after a reply or at least a second after its
+ * first datagram. A single query, or a flood of datagrams from random addresses, therefore confirms nothing.
+ *
+ * A flow in FLOW_GUEST has already passed these tests, but the table had no room for another confirmed flow.
  */
 static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
@@ -141,8 +140,8 @@ static __always_inline void note_syn_ack(hook_context *context, const struct pac
 }
 
 /*
- * Updates a half-open flow for a target's reply, and returns whether the reply confirms the flow. If this node never
- * saw the flow's handshake, any reply except a SYN-ACK or an RST confirms the flow.
+ * Updates a half-open flow for a target's reply. Returns whether the flow can now be confirmed (become established).
+ * A TCP flow that this node adopted mid-stream is confirmed by any reply except a SYN-ACK or an RST.
  */
 static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry, const struct settings *settings)

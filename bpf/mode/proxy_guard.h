@@ -3,27 +3,24 @@
  * Prevents forged PROXY headers. Weir sends only one PROXY header for each flow. If a client could open a second
  * connection to the target through the same flow, the target would accept the client's first bytes as the PROXY header.
  *
- * A target with SYN cookies opens a connection for any ACK with a valid cookie, unless it already has a socket for
- * these ports. So once the target has closed its socket, the client could reuse the first connection's cookie. Linux
- * accepts a cookie for two minutes. Checking sequence numbers would not help, because the cookie stays valid if the
- * client shifts its sequence and acknowledgment numbers by the same amount. Instead, a client's packet is forwarded
- * only while the target is certain to still have its socket:
+ * SYN cookies make such a second connection possible. Once the target has closed its socket, the client can resend the
+ * ACK of the first handshake. Linux accepts the cookie in that ACK for two minutes, and opens a new connection.
+ * Checking sequence numbers would not help, because the client can shift them without invalidating the cookie.
  *
- * - After an RST, the socket may be gone at once. The client's packets are blocked until the target shows that the
- *   socket still exists, by sending a packet at least a second later.
- * - If the client sent its FIN before the target did, the socket may be gone right after the target's FIN (LAST-ACK).
- *   The client's packets with data are blocked.
- * - A minute after the target's FIN, the socket may have timed out (FIN-WAIT-2). From then until the cookie expires,
- *   the client's packets are blocked. FINs without data still pass.
- * - After this node takes over a flow from a peer, the socket's state is unknown. The client's packets are blocked
- *   until the target has had time to answer a probe.
+ * So Weir blocks a client's packets whenever the target's socket may be gone:
  *
- * A client's RST is never blocked. A blocked packet is replaced with a guard probe. This is an empty SYN-ACK, which the
- * target answers with an ACK or an RST (proxy/segment.h). So a connection survives a forged RST, and a client whose
- * target has closed still gets its RST. No rule can stop a packet that was forwarded just before the target aborts the
- * connection.
+ * - After an RST, until the target shows that the socket still exists by sending a packet at least a second later.
+ * - After the target's FIN, if the client sent its FIN first (LAST-ACK). Packets without data still pass.
+ * - From a minute after the target's FIN (the FIN-WAIT-2 timeout) until the cookie expires. FINs without data still
+ *   pass.
+ * - After this node takes over a flow from a peer, until the target has had time to answer a guard probe.
  *
- * Guard probes are unrelated to the endpoint probes of flow/probe.h, which user space sends for idle flows.
+ * Each blocked packet is replaced with a guard probe, which is an empty SYN-ACK (proxy/segment.h). If the target still
+ * has the socket, it answers with an ACK, and the connection continues. Otherwise it answers with an RST, which tells
+ * the client that the connection is closed. Guard probes are unrelated to the probes for idle flows in flow/probe.h.
+ *
+ * A client's RST is never blocked. One gap remains: the target may abort the connection while a forwarded packet is
+ * still on its way.
  */
 #ifndef WEIR_MODE_PROXY_GUARD_H
 #define WEIR_MODE_PROXY_GUARD_H
@@ -53,17 +50,18 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * FLOW_GUEST_CLOSING means that the target has sent a FIN, and that the flow is still stored as half open
-	 * because the table was full. A half-open flow has no GUARD_* bits, so it needs this simpler test.
+	 * In this state, the target has sent a FIN, but the flow has no GUARD_* bits. (The table was full, so the flow
+	 * is still stored as half open.)
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * After both FINs, the target's socket may be gone if the target has acknowledged the client's FIN
-	 * (FLOW_CLOSED_BY_TARGET), or if that flag is unreliable. The socket may also be gone if the client has sent a
-	 * new SYN from the same port (FLOW_REOPENING), because a new SYN ends TIME-WAIT.
+	 * After both FINs, the target's socket may be gone in three cases:
+	 * - FLOW_CLOSED_BY_TARGET is set: the target has acknowledged the client's FIN.
+	 * - GUARD_FIN_TRUSTED is clear: the data path may have missed that acknowledgment.
+	 * - FLOW_REOPENING is set: the client has sent a new SYN from the same port, which ends TIME-WAIT.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -91,12 +89,11 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Records a client's FIN. Call this function before the FIN is applied to the flow.
+ * Updates GUARD_FIN_TRUSTED for a client's FIN. Call this function before the FIN is applied to the flow.
  *
- * The data path sets FLOW_CLOSED_BY_TARGET once the target has both sent its FIN and acknowledged the client's FIN.
- * That flag is not always reliable. This function marks it as reliable (GUARD_FIN_TRUSTED) in either of two cases:
- * - All of the client's FINs had the same sequence number, and the flow is not SYN-proxied (spliced).
- * - The target sent its FIN first.
+ * The bit says that the data path can tell when the target has closed its socket. The client's first FIN sets the bit
+ * if the FIN's sequence number is known, or if the target has already sent its own FIN. A repeated FIN with a different
+ * or unknown sequence number clears the bit, except in a SYN-proxied (spliced) flow.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -140,8 +137,8 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent by making flow->answered nonzero. The value must be 1, because may_be_closed() also
-	 * reads this field as the flow's age at the target's FIN (GUARD_FIN_AGE), and 1 encodes the lowest age.
+	 * A nonzero value marks the probe as sent. Use 1, because may_be_closed() reads the same field as
+	 * GUARD_FIN_AGE, where a higher value would delay blocking.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -150,11 +147,12 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 }
 
 /*
- * Whether a client's packet must be blocked because it could open a new connection at the target. The flow in
- * scratch->entry is in one of two states:
- * - FLOW_SHADOWED: the flow is a replica of a peer's flow.
- * - FLOW_GUEST: the flow is kept half open because the table was full. No other code records a client's FIN or RST in
- *   this state, so this function does.
+ * Whether a client's packet must be blocked because it could open a new connection at the target. This function handles
+ * two kinds of flow in scratch->entry:
+ * - FLOW_SHADOWED: a replica of a peer's flow.
+ * - FLOW_GUEST: an established flow that is still stored as half open, because the table was full.
+ *
+ * For FLOW_GUEST, it also records the client's FIN or RST, which no other code does.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

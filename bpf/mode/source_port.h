@@ -29,7 +29,7 @@
 #define FLOOD_SAMPLE 16 /* a search assumes a SYN flood once it has found this many half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* tries before the next source address is used */
 #define RESERVE_TRIES 4
-/* For this long, a half-open flow keeps its source port even if a SYN from an unverified address needs a port. */
+/* Until a half-open flow has been idle this long, only a client that has proved its address may take its port. */
 #define HANDSHAKE_SECONDS 2
 
 /* The result of a port search if the client must first prove that its address is real (see flow/syn_challenge.h). */
@@ -41,13 +41,13 @@
 /* The side effects of giving a source port to a new flow, from the most harmless to the worst. */
 enum port_cost {
 	PORT_FRESH,
-	PORT_CLOSED, /* a closed connection still holds the port; that connection's flow is removed early */
+	PORT_CLOSED, /* the port is taken from a closed connection whose flow has not expired yet */
 	/* The target has the port in TIME-WAIT. The SYN's TCP timestamp is removed, so that the target accepts it. */
 	PORT_TIME_WAIT,
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
-	PORT_SILENT, /* the port's connection has timed out or was reset by its client; its flow is ended */
-	PORT_HALF_OPEN, /* an incomplete handshake holds the port and is aborted; it may be forged anyway */
+	PORT_SILENT, /* the port is taken from a connection that has timed out or that the client has reset */
+	PORT_HALF_OPEN, /* the port is taken from an unfinished handshake, whose SYN may have been forged */
 	PORT_BUSY,
 };
 
@@ -74,9 +74,11 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port that the target may still hold in TIME-WAIT. The target accepts a new SYN
- * only if the SYN's sequence number is above the previous connection's. "slot" stores the high bits of that old number.
- * The previous client may have sent more data since they were stored, so the SYN's high bits must be at least 2 higher.
+ * Returns the cost of reusing a source port that the target may still hold in TIME-WAIT. The target accepts the new SYN
+ * only if its sequence number is above the last one of the old connection.
+ *
+ * "slot" has only the high bits of the old number, and the old client may have sent more data after they were stored.
+ * As a safety margin, the high bits of "sequence" must be ahead by at least 2.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -99,8 +101,8 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 	case FLOW_SILENT:
 		return PORT_SILENT;
 	/*
-	 * If the client has sent an RST (FLOW_RESET), the port still stays busy until the flow has been idle for 2 s.
-	 * The RST may be forged, and in that case the connection's next packets clear FLOW_RESET.
+	 * A client's RST (FLOW_RESET) may be forged, so the port stays busy until the flow has been idle for 2 s. If
+	 * the connection is still alive, its next packets clear FLOW_RESET.
 	 */
 	case FLOW_ESTABLISHED:
 		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
@@ -114,11 +116,11 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether the flow's source NAT port conflicts with a listener. In a conflict, the target's replies would be mistaken
- * for packets from clients. Call this only for a port that some listener uses.
+ * Whether the target's replies to the flow's source NAT port would be mistaken for client packets to a listener. Call
+ * this only for a port that some listener uses.
  *
- * If the port is outside all listeners' port ranges, it always conflicts. If it may be inside a range, it conflicts
- * only if a listener has both this port and the flow's source NAT address.
+ * Single-port listeners are avoided on every address. A port range can cover most ports, so for a port that may be in a
+ * range, only a listener on the flow's source NAT address counts.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -204,9 +206,12 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Chooses between two candidate source ports: the port with the lowest cost, and the port of the oldest half-open flow.
- * During a SYN flood, the half-open flow is probably forged, so its port is chosen. That lets real but idle connections
- * keep their ports. Without a flood, the port of a recent half-open flow is chosen only as a last resort.
+ * Chooses between the cheapest port and the port of the oldest half-open flow. A cheapest port that costs at most
+ * PORT_TIME_WAIT always wins. Otherwise the half-open flow loses its port in any of these cases:
+ *
+ * - There is a SYN flood, so the flow is probably forged. This lets real but idle connections keep their ports.
+ * - The flow has been idle for more than HANDSHAKE_SECONDS.
+ * - No cheaper port was found.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -220,11 +225,11 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a source port by ending the flow that holds it, unless the cost of doing so (enum port_cost) exceeds "most".
+ * Frees a source port by ending the flow that holds it, unless the cost of doing so exceeds "most".
  *
- * "id" is the flow that needs the port; that flow itself is never ended. For a new connection, "id" is NO_FLOW.
- * Otherwise the flow was imported from a peer or from the data path before an upgrade, and cannot change its port. An
- * imported flow therefore also takes the port from any flow that is not established, whatever the cost.
+ * "id" is NO_FLOW if a new connection needs the port. Otherwise it is the imported flow that needs the port (see
+ * port_adopt()), and that flow is never ended. An imported flow cannot change its port, so "most" protects only
+ * established flows from it.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -241,9 +246,9 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's source NAT address equals its VIP. flow.source could then encode the address in two ways: as
- * SOURCE_VIP, or as an index into the map "sources". The caller must use SOURCE_VIP, as peers do, because lookups
- * compare the encoded values and not the addresses.
+ * Whether the flow's source NAT address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peers
+ * do. An index into the map "sources" could name the same address, but lookups compare only flow.source and would not
+ * match.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -265,9 +270,9 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a marker that combines the flow's target with the current jiffy. The search for a free source port stores the
- * marker when it detects a SYN flood. For the rest of that jiffy, the search is skipped for SYNs to the same target
- * from unverified addresses. Their clients must first prove that the address is real (NEEDS_PROOF).
+ * Returns a value that means "this flow's target is under a SYN flood in the current jiffy". port_choose() stores it
+ * when it detects a flood. While the stored value matches, port_choose() skips the search for clients that have not
+ * proved their address, and returns NEEDS_PROOF.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

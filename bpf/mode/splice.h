@@ -138,8 +138,8 @@ __noinline int splice_packet(hook_context *context, struct packet *packet, struc
 }
 
 /*
- * An ICMP error quotes a target's TCP header with its translated sequence number. This function restores the target's
- * own number, or the target would ignore the error (RFC 5927 section 4.1). Returns the checksum delta.
+ * Restores the target's real sequence number in the TCP header that an ICMP error quotes. The target would ignore an
+ * error with the translated number (RFC 5927 section 4.1). Returns the checksum delta.
  */
 static __always_inline __u32 splice_quote(hook_context *context, const struct quote *quote,
 					  const struct rewrite *rewrite)

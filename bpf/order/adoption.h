@@ -9,9 +9,9 @@
 #include "order/entry.h"
 
 /*
- * Updates the copy of a flow that an upgrade has already moved to the new flow table. The copy gets the current idle
- * time, flags and state of the original in the old table. If the original has ended, the copy is ended too. The copy
- * sends no close event then, because the connection's end would be reported twice.
+ * Updates a flow that is already in the new table with the idle time, flags and state that it has in the old table.
+ * If the flow has ended in the old table, it is ended in the new table too. No close event is sent for this, so that
+ * the end is not reported twice.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
@@ -29,9 +29,8 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether an upgrade has already copied this flow to the new table, and the copy has since ended. An ended record with
- * the same addresses and ports could also belong to another connection. So the record is taken to be the copy only if
- * its age is within 1/16 s of the original flow's age.
+ * Whether this flow was already copied to the new table, and has ended there. To rule out another connection with the
+ * same addresses and ports, the ages of the two flows must match within 1/16 s.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -45,10 +44,8 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 }
 
 /*
- * Whether an upgrade can skip copying this flow to the new flow table. The result depends on the connection that the
- * new table has from the same client port:
- * - If it is the same connection or a newer one, the result is true.
- * - If it is an older connection, this function ends that connection and returns false.
+ * Whether this flow need not be copied, because the new table already has the same connection, or a newer one from the
+ * same client port. If the new table has an older connection from that port, ends that connection and returns false.
  */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
@@ -68,9 +65,8 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * The old and the new flow table hold different connections from the same client port, so keep the
-		 * newer connection. If both began in the same jiffy, prefer the old table's flow only if that flow is
-		 * still established.
+		 * The two tables hold different connections from the same client port. Keep the newer one. If they are
+		 * equally old, keep the one in the new table, unless the one in the old table is still established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -115,9 +111,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * In a UDP flow, the field "acknowledgment" shares its memory with target_checked, the time when the data path
-	 * last checked that the target is usable. Some older Weir versions left target_checked unset, so initialize it
-	 * here instead of copying it from the old table.
+	 * UDP flows reuse "acknowledgment" as target_checked: the time when the target was last checked.
+	 * Do not copy that time from the old table, because some older Weir versions did not set it.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

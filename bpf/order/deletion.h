@@ -46,9 +46,10 @@ static __always_inline bool is_idle_only_on_peer(const struct flow_order *order,
 }
 
 /*
- * Ends a TCP connection that was deleted on a peer, and marks it as deleted here too. The peer sends keepalive probes
- * to the client and the target. If this node holds the VIP, the replies to the probes arrive here. The mark makes this
- * node answer them with RSTs.
+ * Marks a TCP connection as deleted here after a peer has deleted it.
+ *
+ * The peer sends keepalive probes to the client and the target, so that their replies can be answered with RSTs. If
+ * this node holds the VIP, the replies arrive here, and this node must send the RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Converts a command from user space (struct flow_order) to a flow entry, and compares that entry with the records in
- * the flow table.
+ * Converts a command from user space (struct flow_order) to a working copy of a flow (struct flow_entry), and compares
+ * that copy with the flows in the table.
  */
 #ifndef WEIR_ORDER_ENTRY_H
 #define WEIR_ORDER_ENTRY_H
 
 #include "flow/record.h"
 
-/*
- * Fills in a flow entry from a command of user space. The entry gets the state FLOW_SHADOWED, which marks a replica of
- * a peer's flow.
- */
+/* Fills in "entry" from a user space command. The state is set to FLOW_SHADOWED: a replica of a peer's flow. */
 static __always_inline void entry_from_order(struct flow_entry *entry, const struct flow_order *order,
 					     const struct settings *settings)
 {
@@ -47,8 +44,8 @@ static __always_inline bool has_same_translation(const struct flow *one, const s
 }
 
 /*
- * Whether the record with this id describes the same connection as the entry, and not an older or newer connection from
- * the same client port.
+ * Whether "entry" and the stored flow with this id are the same connection. An older or newer connection from the same
+ * client port does not match.
  */
 static __always_inline bool is_same_connection(__u32 id, const struct flow_entry *entry)
 {
@@ -76,16 +73,15 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether the FINs and RSTs in a peer's report apply to this node's flow with the same addresses and ports. The report
- * could be about an earlier connection from the same client port. It is therefore ignored if the peer's connection is
- * older than this node's flow by more than a margin. The margin allows for the report's delay and is normally 0.5 s.
+ * Whether the FINs and RSTs in a peer's report apply to this node's flow. They could belong to an earlier connection
+ * from the same client port. So the report is ignored if its connection is older than the flow by more than a margin.
+ * The margin is normally 0.5 s, and allows for delays in replication.
  *
- * Two kinds of flows get the larger margin MAX_REPORT_DELAY_SECONDS. For them the report may be the only sign that the
- * connection has closed, because this node's keepalive probes may not detect the close:
- * - A DSR flow that this node took over from a peer. The probes reach only the client. Applying the wrong report is
- *   harmless, because a closed DSR flow still forwards packets.
- * - A flow with a random source port or sequence offset. In full NAT with BGP, the target's replies to the probes are
- *   routed to the peer. Applying the wrong report is unlikely, because it would need the same random value.
+ * The margin is MAX_REPORT_DELAY_SECONDS where keepalive probes may miss a close, which leaves only the peer's report:
+ * - For a DSR flow taken over from a peer, whose probes reach only the client. A wrong match is harmless, because a
+ *   closed DSR flow still forwards packets.
+ * - For a flow with a random source port or sequence offset. In full NAT with BGP, the target's answers to probes go to
+ *   the peer. A wrong match is unlikely, because the random value must match too.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

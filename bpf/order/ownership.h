@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Implements the commands from user space that manage shadows. A shadow is the local replica of a peer's flow. The
- * commands store or remove a shadow, change its owner, or turn it into a local flow. If this node and a peer both have
- * a flow, this code decides which of them owns it.
+ * Implements the user space commands that store a replica of a peer's flow, remove it, change its owner, or turn it
+ * into a local flow. If this node and a peer both have a flow, this code decides which of them owns it. In identifiers,
+ * a replica is called a "shadow".
  */
 #ifndef WEIR_ORDER_OWNERSHIP_H
 #define WEIR_ORDER_OWNERSHIP_H
@@ -23,7 +23,10 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 	flow_change(id, flow_word(&entry->flow), event, entry->flow.flags);
 }
 
-/* Whether the local flow is at most MAX_REPORT_DELAY_SECONDS older than the connection that the peer reports. */
+/*
+ * Whether the local flow may be as old as the peer's flow. A delayed report makes the peer's flow appear younger, so
+ * the local flow may be older by up to MAX_REPORT_DELAY_SECONDS.
+ */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
 {
@@ -31,12 +34,12 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 }
 
 /*
- * Whether a peer reports a direct server return (DSR) connection as open, although this node has seen the client close
- * it. This happens if the peer took over the connection before this node could replicate the FIN. Only this node then
- * knows of the close, so it must keep its flow until it has sent the close to the peer.
+ * Whether this node has seen the client close a direct server return (DSR) connection that a peer still reports as
+ * open. This happens if the peer took over the connection before it learned of the FIN. This node must keep its flow
+ * until it has told the peer of the close.
  *
- * The other forwarding modes normally detect a missed close by a keepalive probe to the target. In full NAT the probe
- * can fail to detect it; see is_peer_current() and is_closing_here().
+ * The other modes normally detect a missed close by sending a keepalive probe to the target. This can fail in full NAT;
+ * see is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -46,9 +49,9 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer reports a full NAT connection as open although it is closing on this node. If so, the caller must not
- * store the peer's flow as a replica. The local flow must stay until the peer has learned of the close, and the replica
- * would evict it, because both need the same NAT source port.
+ * Whether a full NAT connection is closing on this node while a peer still reports it as open. In that case the local
+ * flow must stay until the peer has learned of the close. The caller must not store a replica of the peer's flow: the
+ * replica needs the same NAT source port, and would evict the local flow.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -64,16 +67,16 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
 }
 
 /*
- * Decides which node owns a flow when this node and a peer both have a flow with the same addresses and ports. Returns
- * ORDER_KEPT if the local flow wins. The first rule that applies decides:
+ * Decides whether the local flow or a peer's flow wins when both have the same addresses and ports. Returns ORDER_KEPT
+ * if the local flow wins. The first rule that applies decides:
  *
- * 1. A local flow that is closing wins only if is_closing_here() is true. Otherwise it is left to expire.
+ * 1. If the local flow is closing, it wins only if is_closing_here() is true. If it loses, it is left to expire.
  * 2. If the two flows are different connections, the newer connection wins.
- * 3. The local flow wins if it saw a packet in the last two seconds, because flow.seen is too coarse to compare such
- *    recent times. It also wins if peer_missed_close() is true.
- * 4. The node that saw the latest packet wins.
+ * 3. If peer_missed_close() is true, the local flow wins.
+ * 4. If the local flow saw a packet in the last two seconds, it wins. flow.seen is too coarse to compare recent times.
+ * 5. The flow that saw the latest packet wins.
  *
- * If give_up is set, a local flow that loses by rule 2 or 4 is ended. No event is written, because the connection
+ * If give_up is set, a local flow that loses by rule 2 or 5 is ended. No event is written, because the connection
  * continues on the peer.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
@@ -209,12 +212,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a peer's flow as soon as the flow's replica arrives, if this node is already forwarding the connection.
- * That is the case if the connection's packets reached this node before the replica did, and this node picked the
- * connection up mid-stream.
+ * Takes over a peer's flow as soon as its replica arrives, if this node has already picked the connection up
+ * mid-stream. A node picks a connection up when the packets reach it before the replica does.
  *
- * Normally, the takeover happens at the connection's next packet. But this connection may have closed already, and then
- * no more packets come. Without a takeover, the peer would count the connection as open until it times out.
+ * Waiting for the next packet to trigger the takeover, as usual, is not enough: the connection may have closed already.
+ * The peer would count it as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -24,8 +24,8 @@ static __always_inline struct check *check_find(__be16 own_port, __be16 port)
 
 /*
  * Returns whether a packet belongs to this health check. The check's map entry is kept after its socket closes, so that
- * the connection's last packets are still translated. A SYN with a different sequence number means that another
- * connection has reused the source port, so it marks the check as ended.
+ * the connection's last packets are still translated. Later, another connection may reuse the source port. This
+ * function recognizes the new connection by the sequence number of its SYN, and marks the check as ended.
  */
 static __always_inline bool check_owns(hook_context *context, const struct packet *packet, struct check *check)
 {

@@ -27,8 +27,8 @@
 #define QUOTED_MAX_BYTES (ICMP_ERROR_MAX_BYTES - 2 * sizeof(struct iphdr) - sizeof(struct icmp_header))
 
 /*
- * An ICMP "parameter problem" error holds the offset of the faulty header field. Converts that offset from the IPv4
- * header to the IPv6 header (RFC 7915 figure 3).
+ * Converts the offset of an IPv4 header field to the offset of the matching IPv6 field (RFC 7915 figure 3). An ICMP
+ * "parameter problem" error uses such an offset to point at the faulty field.
  */
 static __always_inline int pointer_to_ipv6(__u32 pointer)
 {
@@ -189,8 +189,8 @@ __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct
 		1;
 
 	/*
-	 * Build the quoted IP header with answer_ip_header(). That function swaps source and destination, so pass them
-	 * in reverse. It also writes to the start of the buffer, so move the header into place afterwards.
+	 * Build the quoted IP header at the start of the buffer, then move it behind the ICMP header. The quoted packet
+	 * travelled in the opposite direction to the error, so answer_ip_header() swaps the addresses.
 	 */
 	__builtin_memcpy(quoted.key.source, scratch->rewrite.source.address, sizeof(quoted.key.source));
 	__builtin_memcpy(quoted.key.destination, scratch->rewrite.destination.address, sizeof(quoted.key.destination));

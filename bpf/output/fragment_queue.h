@@ -18,8 +18,7 @@
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
 /*
  * A TCP segment is queued only if fewer than this many packets are waiting. The rest of the queue is reserved for IP
- * fragments. The waiting packets circulate through a rate-limited veth pair, so more packets make each round slower.
- * With this many packets, a round takes less than 13 ms.
+ * fragments. The limit also keeps the delay short: this many packets pass through the veth pair in less than 13 ms.
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
@@ -49,8 +48,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!settings || !queue || !queue->interface)
 		return false;
 	/*
-	 * queue->fragments counts the packets that wait by looping through the veth pair. If none has come back for a
-	 * second, all of them were lost, so reset the count. This happens, for example, when the veth pair is set down.
+	 * Reset the count of waiting packets if none has come back from the veth pair for a second. They have all been
+	 * lost, for example because the veth pair was set down.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;

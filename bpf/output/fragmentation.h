@@ -3,10 +3,12 @@
  * Fragments an IPv4 packet that exceeds the MTU of its next hop and has no DF flag (RFC 791 section 3.2). This is
  * needed in full NAT and direct server return, whose packets cannot be left to the kernel's stack.
  *
- * The packet is split before it is translated or encapsulated, and each fragment then passes through the pipeline like
- * a fragment from the network. A BPF program cannot allocate a packet, so the packet is injected at ingress again, with
- * a mark in skb->cb. The ingress program injects a clone for the remaining fragments, and trims the packet itself to
- * the current fragment.
+ * A BPF program cannot allocate a packet, so the fragments are made from clones:
+ *
+ * 1. fragment_packet() marks the packet in skb->cb, and re-injects it at ingress.
+ * 2. At ingress, cut_next_fragment() clones the packet and trims the original to one fragment. The clone is re-injected
+ *    and repeats this step for the next fragment.
+ * 3. Each fragment is translated or encapsulated like a fragment from the network.
  */
 #ifndef WEIR_OUTPUT_FRAGMENTATION_H
 #define WEIR_OUTPUT_FRAGMENTATION_H
@@ -59,9 +61,8 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * On re-injection, the packet may pass through our XDP program in generic mode. XDP cannot read the mark in
-	 * skb->cb, and would treat the packet as new. XDP always leaves fragments to TC, so set the More Fragments
-	 * flag.
+	 * Set the More Fragments flag, because our XDP program leaves all fragments to TC. Otherwise generic XDP would
+	 * treat the re-injected packet as new, since XDP cannot read the mark in skb->cb.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
@@ -96,8 +97,8 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 		if (!is_fragment(packet) && !complete_checksum(context, packet, crosses))
 			return drop(REASON_REWRITE_FAILED);
 		/*
-		 * Leave room for the IPv6 fragment header. If the packet is already a fragment,
-		 * mtu_before_translation() has subtracted that header from the MTU.
+		 * A packet that will be translated to IPv6 needs room for a fragment header. For a packet that is
+		 * already a fragment, mtu_before_translation() has left that room.
 		 */
 		if (!mark_for_split(context, packet,
 				    mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))
@@ -122,8 +123,8 @@ static __always_inline bool fragment_header_write(struct iphdr *ip, __be16 origi
 }
 
 /*
- * Trims a packet that is being fragmented to its next fragment. A clone is first re-injected at ingress, to produce the
- * remaining fragments. Returns false if the packet must be dropped.
+ * Re-injects a clone of the packet to produce the later fragments, and then trims the packet to the current fragment.
+ * Returns false if the packet must be dropped.
  */
 __noinline bool cut_next_fragment(hook_context *context)
 {

@@ -135,9 +135,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether a packet's source will be an address of this host after the rewrite. The own_addresses map is checked first.
- * That map is not updated while the daemon is stopped, so the routing table is checked too. A route lookup cannot
- * distinguish a local address from an unroutable one, so both count as local.
+ * Whether the rewrite changes a packet's source to an address of this host. Checks the own_addresses map first, and
+ * then the routing table, because the map is not updated while the daemon is stopped. An unroutable address also counts
+ * as local, because the route lookup gives the same result for both.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -271,12 +271,12 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 /*
  * A next hop as an array of words, for hashing.
  *
- * Each client has its own route, but nearly all routes lead to a few routers. So a flow record holds only a keyed
- * 64-bit hash of its next hop, and the hops are cached by that hash.
+ * Most clients are reached through a few routers, so their flows share a cache of next hops. The cache is indexed by a
+ * keyed 64-bit hash of the hop, and a flow record stores only this hash.
  *
- * A reader needs no lock: it copies the cached hop, and checks the copy against the hash. If the hop was replaced or is
- * half-written, the check fails, which counts as a cache miss. The flow record stores the hash XORed with the client's
- * address and port. So the check also fails if the record has been reused for another client.
+ * A reader needs no lock: it copies the cached hop, and checks the copy against the hash. A replaced or half-written
+ * hop fails the check, which counts as a cache miss. A flow record that was reused for another client fails it too,
+ * because the record stores the hash XORed with the client's address and port.
  */
 union hop_words {
 	struct hop hop;

@@ -84,15 +84,14 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply that cannot be redirected must be passed untranslated to the kernel's stack. This is so in three
- * cases:
+ * Whether a reply must still be untranslated when it is passed to the kernel's stack. There are three cases:
  *
- * - The stack will reject the reply, and send an ICMP error to the reply's source address. The error must reach the
- *   target, so the source must still be the target's address.
- * - The reply will leave without tunnel encapsulation through an interface that runs the program weir_egress. That
- *   program then translates it.
- * - The VIP is an address of this host. After translation, the reply would have a local source address, and the kernel
- *   would drop it as a martian.
+ * - The stack will reject the reply, and send an ICMP error to its source address. That address must still be the
+ *   target's, so that the target gets the error.
+ * - The program weir_egress will translate the reply later. This requires that the program runs on the outgoing
+ *   interface, and that the reply is not tunnelled.
+ * - The VIP is an address of this host. A translated reply would have the VIP as its source, and the stack drops
+ *   incoming packets with a local source address.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)
@@ -128,7 +127,7 @@ static __always_inline enum reason reply_obstacle(const struct packet *packet, c
 	return is_translated_at_egress(packet, rewrite, hop) ? REASON_REPLY_BY_STACK : obstacle;
 }
 
-/* Whether this obstacle (a reason that prevents a redirect) sends the packet to the kernel's stack untranslated. */
+/* Whether a packet with this reason code is passed to the kernel's stack without NAT. */
 static __always_inline bool stays_untranslated(enum reason obstacle)
 {
 	return obstacle == REASON_REPLY_TTL_EXCEEDED || obstacle == REASON_REPLY_MTU_EXCEEDED ||

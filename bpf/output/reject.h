@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Answers a refused client immediately: with an RST for TCP, with "port unreachable" for UDP, or with "packet too big"
- * or "time exceeded" as a router would. select/rejection.h decides which clients get an answer. The answer is built in
- * a per-CPU buffer, replaces the client's packet, and goes back through the same interface to the sender's MAC. Only TC
- * sends answers; XDP passes refused packets on to TC.
+ * Answers a refused packet: with an RST for TCP, or with "port unreachable" for UDP. Like a router, Weir also sends
+ * "packet too big" and "time exceeded". select/rejection.h decides which clients get an answer.
+ *
+ * The answer is built in a per-CPU buffer and replaces the client's packet. It goes back through the same interface to
+ * the sender's MAC. Only TC sends answers; XDP passes refused packets on to TC.
  */
 #ifndef WEIR_OUTPUT_REJECT_H
 #define WEIR_OUTPUT_REJECT_H
@@ -242,9 +243,9 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes the packet so that "length" bytes follow the Ethernet header, and cancels any pending checksum offload. The
- * kernel cancels the offload only when the bytes at which the checksum starts are removed from the packet. To force
- * that, the packet is first extended at its end, and then the excess is cut from its front.
+ * Resizes the packet so that "length" bytes follow the Ethernet header. Also cancels any pending checksum offload,
+ * which the kernel does only when the old headers are removed. So this function first makes the packet HEADERS_MAX
+ * bytes too long, and then removes that many bytes right after the Ethernet header.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -295,9 +296,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Handles a TCP segment of a flow that Weir has deleted, for example at an operator's request. Turns the segment into
- * an RST, and injects a copy of the RST at ingress. The data path then forwards the copy to the endpoint that the
- * segment was meant for (see track_deleted()).
+ * Sends an RST to the intended receiver of a TCP segment whose flow was deleted, for example by an operator. Sets the
+ * RST flag in the segment, and injects a copy at ingress. The data path forwards that copy (see track_deleted()).
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -316,11 +316,11 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. For IPv6, the minimum
- * IPv6 MTU is reported instead in two cases:
+ * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. An IPv6 client gets the
+ * minimum IPv6 MTU instead in two cases:
  *
- * - The client is on this host. It sends packets of up to 64 kB to a local address, and Linux accepts a reported MTU
- *   for a local IPv6 address only if it is below the MTU of that address's interface.
+ * - The client is on this host. Its packets go to a local address, and can be up to 64 kB long. Linux ignores the error
+ *   unless the reported MTU is below the MTU of the interface that has this address.
  * - The next hop's MTU is below the IPv6 minimum. This is possible if the packets are translated to IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)

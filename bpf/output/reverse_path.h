@@ -42,8 +42,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether a VLAN-tagged packet may belong to the interface "expected". Tagged packets are seen on the underlying
- * physical port, so "expected" is a possible match if it is a VLAN device, a bridge or a bond.
+ * Whether the packet has a VLAN tag and may belong to the interface "expected". The data path sees only the physical
+ * port of a tagged packet, so it accepts any VLAN device, bridge or bond as a match.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

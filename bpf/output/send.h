@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Sends a translated packet at TC: directly to its next hop, through the kernel's neighbour resolution, or through the stack. */
+/* Sends a translated packet from the TC hook, either by redirecting it or by passing it to the kernel's stack. */
 #ifndef WEIR_OUTPUT_SEND_H
 #define WEIR_OUTPUT_SEND_H
 
@@ -81,8 +81,8 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
  * other interface. There are three cases:
  *
  * - The destination is ::1. IPv6 has no equivalent of route_localnet (RFC 4291 section 2.5.3).
- * - The source is one of this host's addresses. This happens for a reply to a local client, whose source is the VIP.
- *   It can also happen when a peer's full-NAT flow goes to a local server and uses a local source address.
+ * - The source is one of this host's addresses. For example, a reply to a local client has the VIP as its source. A
+ *   peer's full-NAT flow to a target on this host can also have a local source address.
  * - The packet was translated between IPv4 and IPv6. The kernel may have attached a route of the old family to the
  *   packet, and a redirect removes that route.
  */
@@ -114,9 +114,8 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 }
 
 /*
- * Whether other fragments of this datagram may be too large for the next hop. If so, even a small fragment must be
- * passed to the kernel's stack. The kernel (conntrack) reassembles the datagram before splitting it into smaller
- * fragments, so it needs every fragment.
+ * Whether the kernel may have to split this fragment's datagram again, because the next hop has a smaller MTU. The
+ * kernel (conntrack) reassembles the datagram first, so it must get every fragment, even one that fits the MTU.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {
@@ -151,7 +150,7 @@ static __always_inline bool is_routed(const struct packet *packet, enum reason o
 	return !packet->egress && (!obstacle || needs_neighbour_lookup(obstacle));
 }
 
-/* Removes the VLAN tag from a forwarded packet. If the outgoing interface is a VLAN, it adds its own tag. */
+/* Removes the VLAN tag from a forwarded packet. An outgoing VLAN interface will add its own tag. */
 static __always_inline bool pop_vlan_tag(hook_context *context, const struct packet *packet)
 {
 	return !(packet->flags & PACKET_VLAN) || !bpf_skb_vlan_pop(context);

@@ -71,9 +71,8 @@ __noinline bool complete_checksum(hook_context *context, struct packet *packet, 
 	if (check != pseudo && (check || !if_absent || !is_udp(packet)))
 		return true;
 	/*
-	 * The pseudo header must be summed exactly once. With checksum offload, the checksum field already holds its
-	 * sum, and bytes_sum() includes that field. If the packet has no checksum, the field is 0, so add the pseudo
-	 * header here.
+	 * Add the pseudo header only if the checksum field is 0. Otherwise the sender used checksum offload: the field
+	 * already holds the sum of the pseudo header, and bytes_sum() includes the field.
 	 */
 	check = ~checksum_fold((check ? 0 : pseudo) + (__u32)bytes_sum(context, packet->transport, length));
 	check = check ?: 0xffff;

@@ -27,9 +27,8 @@ static __always_inline __u16 checksum_fold(__u64 sum)
 }
 
 /*
- * Whether checksum_fold(sum) would equal "value", treating 0 and 0xffff as equal. The two are equal exactly if sum -
- * value is divisible by 0xffff. Divisibility is tested by multiplying by the modular inverse of 0xffff, which takes
- * fewer instructions than folding the sum.
+ * Whether checksum_fold(sum) == value, treating 0 and 0xffff as equal. To save instructions, it does not fold the sum.
+ * It makes the equivalent test that (sum - value) is divisible by 0xffff, by multiplying by the modular inverse.
  */
 static __always_inline bool checksum_folds_to(__u64 sum, __u16 value)
 {
@@ -59,7 +58,7 @@ static __always_inline __u32 checksum_offset(__u8 protocol)
 }
 
 /*
- * Returns the unfolded sum of the TCP or UDP pseudo header. The code works for both families, because the unused words of an
+ * Returns the unfolded sum of the TCP or UDP pseudo header. It works for both families, because the unused words of an
  * IPv4 address are zero.
  */
 static __always_inline __u64 checksum_pseudo_sum(const struct flow_key *key, __u32 length)

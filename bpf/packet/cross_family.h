@@ -14,9 +14,10 @@
 #define IPV4_PAYLOAD_MAX (0xffff - sizeof(struct iphdr))
 
 /*
- * Returns the largest size that a packet may have before translation, if it must fit this MTU after translation. An
- * IPv4 packet without DF must also fit the minimum IPv6 MTU (RFC 7915 section 4). The reason is that IPv6 routers do
- * not fragment, and a sender that does not set DF expects no ICMP error.
+ * Returns the largest size that a packet may have before translation, in order to fit "mtu" afterwards.
+ *
+ * For an IPv4 packet without DF, "mtu" is capped at the minimum IPv6 MTU (RFC 7915 section 4). Its sender relies on
+ * routers to fragment it, but IPv6 routers do not fragment.
  */
 static __always_inline __u16 mtu_before_translation(const struct packet *packet, __u32 mtu)
 {
@@ -39,8 +40,8 @@ static __always_inline bool lacks_udp_checksum(hook_context *context, const stru
 }
 
 /*
- * Rewrites the ports and the TCP or UDP checksum. The pseudo headers of both families have the same sum, apart from the
- * addresses.
+ * Rewrites the ports and the TCP or UDP checksum. The change of family affects the checksum only through the addresses,
+ * because the other pseudo header fields have the same sum in IPv4 and IPv6.
  */
 static __always_inline bool translate_transport(hook_context *context, const struct packet *packet,
 						const struct rewrite *rewrite, __u32 mode_delta)

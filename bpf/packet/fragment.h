@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. It does
- * so for every datagram, even one that is not load balanced. Missing ports therefore always mean that this host has not
- * seen the first fragment, which is either late or has taken another path.
+ * so for every datagram, even one that is not load balanced. If no ports are stored for a datagram, its first fragment
+ * is therefore late or has taken another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H
@@ -27,8 +27,8 @@ static __always_inline struct fragment_key fragment_key_of(const struct packet *
 }
 
 /*
- * Stores the ports of a first fragment. This function and the other __noinline functions here need a large struct
- * fragment_key. Inlining them would add that struct to the caller's stack frame.
+ * Stores the ports of a first fragment. Like some other functions in this file, it is __noinline to keep the large
+ * struct fragment_key out of the caller's stack frame.
  */
 __noinline int fragment_store_ports(struct packet *packet)
 {

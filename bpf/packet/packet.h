@@ -121,9 +121,8 @@ static __always_inline bool is_fragment(const struct packet *packet)
 }
 
 /*
- * Whether this host may fragment the packet. The DF flag is ignored for IPv4 UDP datagrams from a client on this host.
- * Weir cannot make such a client fragment them itself by sending an ICMP error, because Linux learns no path MTU for
- * the loopback interface.
+ * Whether this host may fragment the packet. The DF flag is ignored for IPv4 UDP from a client on this host. An ICMP
+ * "fragmentation needed" would not help that client, because Linux learns no path MTU for the loopback interface.
  */
 static __always_inline bool allows_fragmentation(const struct packet *packet)
 {

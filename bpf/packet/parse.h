@@ -230,7 +230,7 @@ __noinline enum reason parse_any(hook_context *context, struct packet *packet)
 	packet->transport = cursor.at - (void *)ethernet;
 	if (packet->transport + sizeof(struct tcphdr) > HEADERS_MAX)
 		return REASON_EXTENSION_HEADER;
-	/* Compare with the first buffer's end first, because hook_length() may need a slower BPF helper call. */
+	/* hook_length() may be slow, so call it only if the packet extends beyond the first buffer. */
 	if ((void *)ethernet + packet->network + packet->bytes > cursor.end &&
 	    packet->network + packet->bytes > hook_length(context))
 		return REASON_TRUNCATED;
@@ -257,7 +257,8 @@ static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct
 static __always_inline bool parse_plain_ipv6(struct packet *packet, const struct ipv6hdr *ip)
 {
 	/*
-	 * Leave ::1 to the general parser. Testing for ::/32 is cheaper, and no real host uses the rest of that prefix.
+	 * Leave the loopback address ::1 to parse_any(). For speed, test only whether the first 32 bits are zero.
+	 * No real host has such an address.
 	 */
 	if (ip->version != 6 || !ip->saddr.in6_u.u6_addr32[0] || !ip->daddr.in6_u.u6_addr32[0])
 		return false;
@@ -292,9 +293,9 @@ static __always_inline bool parse_plain_transport(struct packet *packet, const s
 }
 
 /*
- * The fast parser for the common case: unfragmented TCP or UDP, without IP options or extension headers. It is 13 ns
- * faster than parse_any(). Returns false for all other packets. Also returns false for a packet with a loopback
- * address, because output/guard.h must check that packet. "family" must be a compile-time constant.
+ * Parses the common case, 13 ns faster than parse_any(): unfragmented TCP or UDP without IP options or extension
+ * headers. Returns false for any other packet, and for loopback addresses, which output/guard.h must check.
+ * "family" must be a compile-time constant.
  */
 static __always_inline bool parse_plain_family(hook_context *context, struct packet *packet, enum family family)
 {

@@ -121,8 +121,11 @@ static __always_inline __u32 append_v2(struct answer *answer, __u32 at, const st
 	const bool v4 = entry->flow.family == FAMILY_V4;
 
 	/*
-	 * The first 16 bytes of a version 2 header are: the signature (12 bytes), the version and the PROXY command
-	 * (1), the address family and TCP (1), and the length of the remaining header (2).
+	 * The first 16 bytes of a version 2 header:
+	 * - 12 bytes: the signature
+	 * - 1 byte: the version and the PROXY command
+	 * - 1 byte: the address family and the protocol, TCP
+	 * - 2 bytes: the length of the remaining header
 	 */
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x0d0a0d0a000d0a51) }, 8);
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(v4 ? 0x5549540a2111000c : 0x5549540a21210024) }, 8);

@@ -91,7 +91,7 @@ static __always_inline void ports_write(struct udphdr *ports, const struct end_r
 
 static __always_inline void macs_write(struct ethhdr *ethernet, const struct hop *hop)
 {
-	/* Copy both MACs as words, because the members of a packed header would be copied byte by byte. */
+	/* Copy both MACs in 32-bit words. Without the casts, the compiler would copy byte by byte. */
 	__builtin_memcpy((__u32 *)ethernet, (const __u32 *)hop->destination_mac, 2 * ETH_ALEN);
 }
 
@@ -137,8 +137,8 @@ static __always_inline bool rewrite_macs(hook_context *context, const struct hop
 /*
  * Rewrites addresses, ports and checksums. If hop is not NULL, also writes the MACs and decrements the TTL, as a router
  * does. If the caller has changed the transport header, for example its sequence numbers, mode_delta must be the
- * checksum delta of those changes. Returns false if the packet must be dropped, which cannot happen if it was parsed
- * successfully.
+ * checksum delta of those changes. Returns false on failure; the caller must then drop the packet. A packet that was
+ * parsed successfully does not fail.
  */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
 					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)

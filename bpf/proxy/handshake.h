@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The step of balance() for a flow whose PROXY header the target has not acknowledged yet; see mode/proxy_protocol.h.
- * It runs only at TC, because it may have to clone a packet, which XDP cannot do.
+ * Sends a flow's PROXY header to the target until the target acknowledges it; see mode/proxy_protocol.h. This step of
+ * balance() runs only at TC, because it may have to clone a packet, which XDP cannot do.
  *
  * The client's first packet after the SYN-ACK, usually an empty ACK, is replaced with the header. So a target that
  * sends first, such as an SMTP server, gets the header without waiting for the client's data.
@@ -9,11 +9,10 @@
  * The header needs no retransmission timer. If the header is lost, the target retransmits its SYN-ACK, or the client
  * retransmits its data. Either way the client sends another packet, which is again replaced with the header.
  *
- * Until the target has acknowledged the header, data is forwarded only together with the header. The reason is that a
- * busy target may have dropped the header. If that target uses SYN cookies, it resets the connection unless the first
- * segment that it accepts is the one with the header. So the client's first bytes are sent behind a copy of the header,
- * if both fit into one packet. Other segments are queued in output/fragment_queue.h, because dropping them would cost
- * the client a retransmission timeout.
+ * A busy target may drop the header. If that target uses SYN cookies and then receives a later segment, it resets the
+ * connection. So until the header is acknowledged, the client's first segment is forwarded only if it fits into one
+ * packet with a copy of the header. All other data is queued (see output/fragment_queue.h), because dropping it would
+ * cost the client a retransmission timeout.
  *
  * The target trusts the header, so a client must never be able to send its own bytes in the header's place. Therefore
  * only RSTs and empty SYNs are forwarded before the header. For the same reason, a listener with the PROXY protocol
@@ -73,9 +72,9 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 }
 
 /*
- * Handles a client's packet that acknowledges the SYN-ACK. has_data is true if the packet has data or a FIN. If it is
- * time to send the PROXY header, the packet is replaced with the header. Data that cannot be sent with the header is
- * queued, so that the client does not have to retransmit it.
+ * Replaces a client's packet with the PROXY header, unless the header was sent very recently. If the packet's data fits
+ * behind the header, both are sent together, however recent the last header was. Other data is queued, so that the
+ * client does not have to retransmit it. has_data is true if the packet has data or a FIN.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -181,8 +180,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * Any SYN-ACK proves that the target has no earlier connection left with these addresses and ports. So
-		 * end the earlier flows without checking whether this SYN-ACK answers the current flow's SYN.
+		 * The target sends a SYN-ACK only if it has no earlier connection with these addresses and ports. That
+		 * is true even if the SYN-ACK answers another SYN, so this call comes before the check below.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
@@ -194,9 +193,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 /*
  * Handles a packet while the target has not yet acknowledged the flow's PROXY header.
  *
- * The client's non-initial IP fragments are dropped. The datagram's first fragment may already have reached the target,
- * through an earlier flow. If the other fragments followed, the target would reassemble the datagram and receive data
- * before the PROXY header.
+ * If the client's packet is an IP fragment other than the first, it is dropped. An earlier flow may have forwarded the
+ * first fragment, so the target could reassemble the packet and receive data before the PROXY header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

@@ -37,8 +37,8 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
  * Returns how many payload bytes of the client's packet can be sent in the same segment as the PROXY header: either all
  * or none.
  *
- * A packet with a FIN is never combined with the header, because Weir would not record the FIN. Weir tracks FINs only
- * on established flows, and this flow is still half open.
+ * A packet with a FIN is never combined with the header. The flow is still in its handshake, so Weir would not record
+ * the FIN.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {
@@ -63,8 +63,8 @@ __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Copies the end of the client's packet to the answer buffer (the per-CPU buffer in which packets are built). "bytes"
- * is the length to copy, and "at" is the offset in the buffer. Appends zeros as padding for the checksum calculation.
+ * Copies the payload of the client's packet into the segment that is being built. "bytes" is the payload's length, and
+ * "at" is its offset in the new packet. Appends zeros as padding for the checksum calculation.
  */
 __noinline bool append_data(hook_context *context, struct packet *packet, __u32 at, __u32 bytes)
 {

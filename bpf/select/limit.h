@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Rate limits for new connections, with a token bucket for each client and each target. A bucket is stored as a single
- * number, the time at which it will be full again, so CPUs can update it by compare-and-swap. This is the virtual
- * scheduling algorithm of ITU-T I.371, annex A. To avoid division and rounding, time is measured in jiffies multiplied
- * by the rate. In that unit, refilling one token takes HZ (the number of jiffies per second), and refilling an empty
- * bucket takes HZ times the burst size.
+ * Rate limits for new connections, with a token bucket for each client and each target.
  *
- * Only a new flow takes a token. A retransmission takes none, nor does a connection that is first seen mid-stream.
+ * By default, a connection's first packet takes a token. A retransmission takes none, nor does a connection that is
+ * first seen mid-stream.
  *
- * An attacker can empty a client's bucket by forging SYNs from the client's address. The SETTINGS_PROVEN_* flags
- * prevent that: the token is then taken only when the handshake completes. A SYN is still refused if the bucket is
- * empty.
+ * Forged SYNs can empty a bucket. To prevent that, the SETTINGS_PROVEN_* flags delay taking the token until the
+ * handshake completes. A SYN is still refused if the bucket is empty. A listener with SNI routes always takes the
+ * client's token when the handshake completes, before it buffers the ClientHello.
  *
- * With or without these flags, a listener with SNI routes takes the client's token when the handshake completes, before
- * it buffers the ClientHello.
+ * A bucket is stored as one number, so that CPUs can update it by compare-and-swap. The number is the time at which the
+ * bucket will be full again (the virtual scheduling algorithm of ITU-T I.371, annex A).
  */
 #ifndef WEIR_SELECT_LIMIT_H
 #define WEIR_SELECT_LIMIT_H
@@ -28,20 +25,21 @@ enum limit_action {
 };
 
 /*
- * Takes a token from a bucket, and returns false if the bucket is empty. *full_at is the time at which the bucket will
- * be full.
+ * Takes a token from a bucket. Returns false if the bucket is empty.
  *
- * Normally *full_at is at most "capacity" ahead of the clock. If it is further ahead, the rate must have been
- * reconfigured, and the bucket is reset to full.
+ * full_at:  the time at which the bucket will be full
+ * cost:     the time to refill one token
+ * capacity: the time to refill an empty bucket
  *
- * *full_at must be read before the clock. In the other order, another CPU could advance *full_at between the two reads.
- * *full_at could then seem too far ahead of the stale clock value, and the bucket would be reset by mistake.
+ * All times are in jiffies multiplied by the rate, which avoids division and rounding.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
+		/* Read the clock last. With a stale clock, another CPU's update could look like a rate change. */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
+		/* A refill time above "capacity" means that the rate was changed. In that case, reset the bucket. */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 
 		if (from - now + cost > capacity)
@@ -161,8 +159,8 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 }
 
 /*
- * Whether a flow must be refused when it is reassigned to a new target, entry->flow.target. It is refused if the new
- * target has reached its connection limit or its rate limit.
+ * Whether the connection limit or the rate limit of a target prevents moving a flow to it. entry->flow.target must
+ * already be the new target.
  */
 __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {

@@ -50,8 +50,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be a target's reply to one of the source addresses of full NAT. cannot_be_vip() can test this,
- * because its filter contains those source addresses as well as the VIPs.
+ * Whether a packet may be addressed to a source address of full NAT, as a target's reply is. Despite its name,
+ * cannot_be_vip() covers these source addresses too.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -109,11 +109,11 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 /*
  * Whether a packet is addressed to this host, that is, to an address in the map own_addresses.
  *
- * The lookup is skipped, and the result is true, if all of the following hold:
- * - The packet is on lo. A local client may use a new VIP before user space has added the VIP to the map.
- * - The listener has :local-clients. Other listeners must not capture traffic for servers that listen on addresses
- *   that are merely routed to lo.
- * - The destination is not a loopback address. Targets may listen on loopback addresses that are not in the map.
+ * A packet on lo counts without a lookup, because a local client may use a new VIP before user space has added it to
+ * the map. This shortcut has two limits:
+ * - The listener must have :local-clients. Other listeners must not take traffic from local servers whose addresses are
+ *   merely routed to lo.
+ * - The destination must not be a loopback address, because a target may be listening there.
  *
  * This function is not inlined, so that its lookup key does not use the caller's stack space.
  */

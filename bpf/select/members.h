@@ -25,8 +25,8 @@
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * The maximum number of targets that a linear search of a group examines. A configuration cannot list more targets than
- * this in one group. Only a group with DNS names can be larger, if the names resolve to many addresses.
+ * A linear search of a group stops after this many targets. This is also the most that a configuration may list in one
+ * group. A group can exceed it only through DNS names that resolve to many addresses.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -49,7 +49,7 @@ static __always_inline int member_word(__u32 position)
 	return word ? (__u16)(*word >> 16 * (position % SLOTS_IN_WORD)) : -1;
 }
 
-/* Locates the targets and weights in a Maglev table's member list. If the table has no list, both counts are 0. */
+/* The position and size of a Maglev table's list in the map "members". Both counts are 0 if the table has no list. */
 struct member_list {
 	__u32 first;
 	__u32 active;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Session persistence by means of a table that binds each client to a server. An entry holds the server's IP address,
- * because a target index is specific to one node and one port. All nodes, and proxies on different ports, can therefore
- * share the entry. flow/persistence.h writes the table.
+ * Session persistence: a table binds each client to a target's IP address. It stores the address rather than the
+ * target's index, so that all nodes, and proxies on different ports, can share an entry. flow/persistence.h writes the
+ * table.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H
@@ -43,9 +43,8 @@ __noinline int latest_target(struct persistence *stored)
 }
 
 /*
- * Searches the target group for the server address in the persistence entry "stored", and returns that target's index.
- * Returns -1 if the target has failed or was removed. A draining target is still returned, so that it keeps its
- * clients.
+ * Returns the index of the group's target that has the address in "stored", or -1 if that target has failed or was
+ * removed. A draining target is still returned, so that it keeps its clients.
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
@@ -64,10 +63,10 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Returns a client's entry in a small cache, which remembers the target of a new client for one to two seconds. The
- * cache is needed because the persistence table learns of a client only when a handshake completes. Until then, the
- * cache keeps the client's parallel connections on one target, even if the algorithm is round robin or
- * least-connections. A SYN flood can evict entries from this cache, but not from the persistence table.
+ * Returns a client's entry in the cache of first choices. A new client enters the persistence table only when a
+ * handshake completes. Until then, this small cache keeps the client's parallel connections on one target, even with
+ * round robin or least-connections. Its entries last one to two seconds. A SYN flood can evict them, but cannot touch
+ * the persistence table.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {

@@ -9,8 +9,8 @@
  * 4. :max-connections. Pending handshakes count toward this limit. If the selected target has reached the limit, the
  *    least loaded target with spare capacity is used.
  *
- * pool_select() has no side effects, because it can run twice for one connection. The packet may be a retransmission,
- * or XDP may pass it on to TC, which processes it again.
+ * pool_select() can run twice for one connection: for a retransmitted packet, or first in XDP and again in TC. It must
+ * therefore have no side effects. pool_commit() updates the counters once the flow is open.
  */
 #ifndef WEIR_SELECT_POOL_H
 #define WEIR_SELECT_POOL_H
@@ -41,7 +41,7 @@ static __always_inline __u64 *round_robin_counter(const struct packet *packet, c
 	return bpf_map_lookup_elem(&turns, &index);
 }
 
-/* The state of a search for the least loaded member of a Maglev table. */
+/* The state of a search for the least loaded target of a group. */
 struct search {
 	struct member_list list;
 	__u32 now;
@@ -103,8 +103,8 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
 }
 
 /*
- * Returns the counter that selects the target of a datagram, for datagram_target(). Returns NULL if the datagram is a
- * fragment or the client's address selects the target.
+ * Returns the counter with which datagram_target() selects a target. Returns NULL where no counter is used: for
+ * fragments, and for listeners that select the target by client address.
  */
 static __always_inline __u64 *datagram_counter(const struct packet *packet, const struct service *service,
 					       const struct choice *choice)
@@ -120,9 +120,8 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
  * (*turn) selects the slot instead. Round robin uses the counter directly, and the other algorithms hash it first.
  * Fragments use the IP identification instead of the counter, so that all fragments of a datagram reach one target.
  *
- * The selection must be repeatable, so it cannot use a random number. Packets for some targets must be passed on to the
- * slow path or TC, where the selection runs again. A new random number would usually pick a different target there, so
- * the targets that need the slow path or TC would get too little traffic.
+ * A random number cannot replace the counter. Some targets can only be reached through the slow path or TC, which run
+ * the selection again. A second random choice would usually differ, and those targets would get too little traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)

@@ -14,9 +14,8 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether a packet that is dropped for this reason is answered with an RST or an ICMP error.
  *
- * A packet can lack a target merely because its flow was replicated from a peer, and this node does not know the flow's
- * target yet. An error could end that valid connection. So a missing target causes an error only if the target group
- * has no other target either.
+ * A "no target" drop is answered only if the whole target group has no usable target. If the group has one, the packet
+ * may belong to a valid flow from a peer, whose target this node does not know yet. An error would end that flow.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

@@ -38,9 +38,9 @@ __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 }
 
 /*
- * Handles a SYN that has the addresses and ports of an existing flow. The SYN may be forged, so the flow is not ended,
- * but only marked with FLOW_REOPENING. The SNI program inspects all packets of a marked flow. A packet with a valid SYN
- * cookie opens the new connection. Any other packet shows that the old connection is still in use.
+ * Sets FLOW_REOPENING on an existing flow when a new SYN arrives with the same addresses and ports. The flow is not
+ * ended yet, because the SYN may be forged. match_cookie() checks the client's next segments to decide whether the
+ * client has really opened a new connection.
  */
 static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
@@ -175,16 +175,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that the segment carries a valid SYN cookie, so it normally opens a new connection.
-	 * However, the segment may instead belong to an existing flow that began with the same cookie. If there is an
-	 * existing SYN-proxied flow, open a new connection only if the client has sent a new SYN (FLOW_REOPENING).
+	 * Offset 0: the segment has a valid SYN cookie, and opens a new connection. The exception is when an SNI-routed
+	 * flow already exists and no new SYN has arrived for it (FLOW_REOPENING is not set). In that case, the cookie
+	 * may be the one that opened the existing flow, so the segment is left to that flow.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that a new SYN has arrived on this flow's ports. But this segment has no valid SYN
-	 * cookie, which shows that the old connection is still in use. So clear the flag. The segments of a closing
-	 * connection show nothing, because they may arrive after the new SYN; such a flow keeps the flag.
+	 * A segment without a valid cookie shows that the client still uses the old connection, so clear
+	 * FLOW_REOPENING. Keep the flag if the old connection is closing, because its last segments may simply have
+	 * been delayed.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -226,8 +226,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes half-open flows and replicas of peers' flows that have the new connection's addresses and ports. A leftover
- * replica would match the target's next packet, and this node would then take over the peer's old flow.
+ * Removes old flows that have the same addresses and ports as the new connection: half-open flows, and replicas of
+ * flows on peer nodes. If a replica stayed, the target's next packet would make this node take over the old flow.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -264,9 +264,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the retransmission timer unless it is already running. The timer is implemented as a copy of the
-	 * current packet that circulates through a veth pair (see tick.h). The copy is later rewritten into other
-	 * segments, which works only without IP options. So a packet with IP options cannot start the timer.
+	 * Start the timer unless it is running. The timer is a copy of this packet that loops through a veth pair (see
+	 * tick.h). Skip packets with IP options, because tick.h cannot rewrite such a copy into TCP segments.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -286,9 +285,9 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Makes the half-open flow in "entry" time out now. Each SYN retransmission has restarted its timeout, so the flow
- * would otherwise linger and delay a drain of the target. The flow is not removed here, because the expiry timer must
- * find it in the table to report the failed handshake.
+ * Makes the half-open flow in "entry" time out now, so that it does not delay a drain of the target. Its normal timeout
+ * would come late, because each SYN retransmission restarts it. The flow stays in the table, so that the expiry timer
+ * finds it and reports the failed handshake.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {
@@ -385,7 +384,7 @@ __noinline enum bind_step connect_target(hook_context *context, struct scratch *
 		.sequence = hello->first - 1,
 		.flags = TCP_SYN,
 		.window = min_u32(hello->window << (scale == NO_SCALE ? 0 : scale), 0xffff),
-		/* client_mss is 0 if a Weir version without this field accepted the connection. */
+		/* client_mss is 0 if an older Weir version accepted the connection before an upgrade. */
 		.mss = hello->client_mss ?: cookie_mss(hello->cookie),
 		.scale = scale,
 		.sack = cookie_sack(hello->cookie),

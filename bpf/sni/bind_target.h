@@ -56,9 +56,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * Try the next target at once. The lines above made the retransmission timer expire. Timeouts
-			 * are handled when a packet arrives, so inject an empty segment. The timeout handler then sends
-			 * the next SYN.
+			 * Try the next target at once. The timer is now due, but receive_segment() checks it only when
+			 * a client segment arrives. Inject an empty segment to trigger the next SYN.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -180,9 +179,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * If the learned MSS was lowered after this host sent its SYN-ACK to the client, the client may have been
-	 * offered too large an MSS. The time of that SYN-ACK is not stored, so assume that it was sent as early as the
-	 * timeouts allow.
+	 * The client may have been offered too large an MSS if the learned MSS has dropped since the client's
+	 * handshake. The time of the handshake is not stored, so the sum of the timeouts serves as its maximum age.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +
@@ -258,8 +256,8 @@ __noinline enum bind_step report_mss(hook_context *context, struct scratch *scra
 		return BIND_DROP;
 	packet = &scratch->packet;
 	/*
-	 * Build the segment that the error will quote. It starts at the first unacknowledged byte, because a client ignores
-	 * errors about acknowledged bytes.
+	 * An ICMP error must quote a packet from the client, so build one. Use the sequence number of the client's
+	 * first unacknowledged byte, because the client ignores errors about acknowledged bytes.
 	 */
 	binding->out = (struct segment){
 		.sequence = hello->first + hello->owed,

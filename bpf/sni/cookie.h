@@ -3,8 +3,10 @@
  * SYN cookies (RFC 4987 section 3.6). The SYN-ACK's sequence number lets us verify the client's ACK, and encodes the
  * options of the SYN. So a SYN needs no table entry, and a SYN flood evicts nothing.
  *
- *   bits 31 to 8: a keyed hash of the addresses, the ports, the time and bits 7 to 0, plus the client's first sequence number
- *   bits 7 to 5: the client's MSS, rounded down    bit 4: SACK was agreed    bits 3 to 0: the client's window scale
+ *   bits 31 to 8: keyed_hash(addresses, ports, time, bits 7 to 0) + the client's first sequence number
+ *   bits 7 to 5:  the client's MSS, rounded down
+ *   bit 4:        SACK was agreed
+ *   bits 3 to 0:  the client's window scale
  *
  * Because the cookie includes the first sequence number, a segment's offset in the client's stream can be computed
  * from the segment alone.

@@ -15,8 +15,8 @@
 #include "sni/segment.h"
 
 /*
- * The iteration count of each of the two nested loops that spin on the lock of a set (hash bucket). Both loops together
- * take 0.1 ms. That is ample, because the lock is held for only a few microseconds.
+ * set_lock() spins LOCK_TRIES * LOCK_TRIES times, or 0.1 ms, before it gives up. That is ample, because a lock is held
+ * for only a few microseconds.
  */
 #define LOCK_TRIES 256
 
@@ -107,8 +107,8 @@ __noinline int count_hello(__u32 proxy, __u32 outcome)
 }
 
 /*
- * Frees a connection's entry. If the connection was still waiting for the server name (STAGE_READING), counts "outcome"
- * as the result of reading its ClientHello. For a later stage, the result has already been counted.
+ * Frees a connection's entry. Each connection adds one outcome to the ClientHello statistics. "outcome" is added only
+ * in STAGE_READING, because a connection in a later stage has already been counted.
  */
 __noinline int hello_end(struct hello *hello, __u32 outcome)
 {
@@ -138,10 +138,10 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot in which an evicted connection's SYN cookie is remembered; an empty slot holds 0. The cookie is
- * stored only if the eviction discards bytes that this host has already acknowledged. The client would never retransmit
- * those bytes, so its connection would hang. With the stored cookie, this host recognizes the client's next segment and
- * answers it with an RST.
+ * Returns the slot that marks an evicted connection for a reset. The slot holds the connection's SYN cookie, or 0.
+ *
+ * An eviction may discard bytes that this host has already acknowledged. The client will not resend them, so its
+ * connection would hang. Only such a connection is marked, and its next segment is answered with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -172,8 +172,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * This connection may have been evicted earlier and marked for a reset, see eviction_note(). But a client that
-	 * missed our ACK is now resending all its data, so the eviction has lost nothing. Clear the mark.
+	 * If an earlier eviction marked this connection for a reset, cancel the reset. The client is resending its data
+	 * from the start, so no bytes are lost.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
@@ -227,7 +227,7 @@ __noinline bool hello_copy(hook_context *context, struct hello *hello, __u32 fro
 
 /*
  * Buffers the new bytes of a segment. Bytes that the parser may already have read are never overwritten. Returns false
- * if the bytes could not be stored, so that the client must retransmit them.
+ * if the new bytes could not be stored. In that case the client must retransmit them.
  */
 __noinline bool hello_buffer(hook_context *context, struct hello *hello, struct segment *segment)
 {

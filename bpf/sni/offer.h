@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * With SNI routing, the data path answers a client's SYN before it knows the target. This file chooses the TCP options
- * of that SYN-ACK. The data path can translate between different window scales, but it cannot make up for a different
- * MSS or for missing SACK support. So each proxy learns its targets' MSS and SACK support from their SYN-ACKs, and
- * remembers both for one day. It offers clients no more than the learned MSS, and no SACK if a target declined it.
+ * Chooses the TCP options of the SYN-ACK that SNI routing sends to a client before the target is known. Weir can
+ * translate window scales later, but not a different MSS or missing SACK support. So each proxy learns these two from
+ * its targets' SYN-ACKs, and remembers them for one day. It offers clients at most the learned MSS, and no SACK if a
+ * target declined it.
  *
- * SACK must not be offered to a client if the target declines it. The target would send duplicate ACKs without SACK
- * blocks. The client would not treat them as a sign of loss, and would wait for its retransmission timeout each time.
- * Linux declines SACK and window scaling whenever it uses a SYN cookie for a SYN without timestamps.
+ * If only the client used SACK, it would ignore the target's duplicate ACKs, which lack SACK blocks. Every loss would
+ * then cost a retransmission timeout. Even Linux targets decline SACK: when they answer a SYN without timestamps with a
+ * SYN cookie.
  */
 #ifndef WEIR_SNI_OFFER_H
 #define WEIR_SNI_OFFER_H
@@ -37,9 +37,9 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Records the MSS from a target's SYN-ACK, if it is below both the client's MSS and the Ethernet default. Otherwise
- * returns false. The first condition is needed because some targets merely echo the client's MSS. If an echoed value
- * were recorded, one client with a small MSS could lower the MSS for all other clients.
+ * Learns the MSS from a target's SYN-ACK. Returns false and ignores the value unless it is below both the Ethernet
+ * default and the client's MSS. Some targets merely echo the client's MSS, and one client must not be able to lower the
+ * MSS for all others.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -60,9 +60,8 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 /*
  * Records that a target declines SACK, if its SYN-ACK shows this.
  *
- * After a target has declined SACK, our SYNs no longer offer it, so later SYN-ACKs say nothing about SACK. Linux
- * declines SACK and window scaling together while it uses SYN cookies. So as long as the target declines window
- * scaling, we assume that it would still decline SACK.
+ * Once a target has declined SACK, our SYNs stop offering it, so we cannot see whether the target still declines it. We
+ * watch window scaling instead, because Linux declines both together while it uses SYN cookies.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

@@ -127,13 +127,11 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Resizes the packet to "length" bytes, and cancels any pending checksum offload.
+ * Resizes the packet to "length" bytes, and cancels any pending checksum offload. The steps are:
  *
- * The kernel cancels the offload when the first bytes of the transport header are removed, so this function removes
- * them. It then restores the old length at once, because the next resize would otherwise fail on older kernels.
- *
- * The packet may stay longer than requested: the kernel never trims a packet to less than the offset of its transport
- * header.
+ * 1. Remove the first bytes of the transport header, which makes the kernel cancel the offload.
+ * 2. Insert the same number of bytes again. Without this, step 3 fails on older kernels.
+ * 3. Set the new length. If it is less than the offset "transport", the kernel may refuse; use that offset instead.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

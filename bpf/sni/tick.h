@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The timers of connections that are routed by server name. They time out silent clients, and retransmit SYNs and
- * buffered bytes. A BPF timer cannot send packets, and the daemon may not be running. So a timer packet (the "tick")
- * circulates through a rate-limited veth pair 20 times per second, as fragments do in output/fragment_queue.h. For each
- * connection whose timer has expired, the tick injects an empty segment on the client's behalf.
+ * The timers of connections that are routed by server name (SNI). They time out silent clients, and retransmit SYNs and
+ * buffered bytes.
+ *
+ * These tasks send packets, which a BPF timer cannot do. The daemon cannot do them either, as it may not be running.
+ * Instead, a timer packet (the "tick") loops through a rate-limited veth pair 20 times per second, like the fragments
+ * in output/fragment_queue.h. On each round, the data path looks for expired timers. For each one, it injects an empty
+ * segment that appears to come from the client. The code that receives this segment handles the timeout.
  */
 #ifndef WEIR_SNI_TICK_H
 #define WEIR_SNI_TICK_H
@@ -12,9 +15,8 @@
 
 #define WAKEUPS_PER_TICK 256 /* keeps the injected segments well below a CPU's backlog limit of 1,000 packets */
 /*
- * While a connection's timer is overdue, the data path injects one empty segment per second to trigger the timeout
- * handling. After this many segments without effect, it abandons the connection, because the connection's listener or
- * interface must have been removed.
+ * How many times to try waking a connection whose timer has expired. Each try injects an empty segment, one second
+ * after the last. If all tries fail, the listener or interface must have been removed, and the connection is abandoned.
  */
 #define WAKEUP_TRIES 5
 
@@ -24,9 +26,8 @@ static __always_inline bool is_due(__u32 time)
 }
 
 /*
- * Whether at most "duration" jiffies have passed since "time". This function does not use elapsed(), because the 32-bit
- * clock wraps around. A very old time can appear to be in the future, and elapsed() would then return 0, as if the time
- * were recent.
+ * Whether fewer than "duration" jiffies have passed since "time". Do not use elapsed() here: it returns 0 for a time in
+ * the future, and a very old time can look like a future one because the 32-bit clock wraps around.
  */
 static __always_inline bool is_recent(__u32 time, __u32 duration)
 {
@@ -34,8 +35,8 @@ static __always_inline bool is_recent(__u32 time, __u32 duration)
 }
 
 /*
- * Starts the timer packet, which drives SNI timeouts by looping through a veth pair. It is created by cloning the
- * current packet. Does nothing if a timer packet is already looping.
+ * Starts the timer packet that drives SNI timeouts, by sending a clone of the current packet into the veth loop. Does
+ * nothing if a timer packet is already looping.
  */
 static __always_inline void tick_start(hook_context *context, const struct settings *settings)
 {
@@ -48,8 +49,8 @@ static __always_inline void tick_start(hook_context *context, const struct setti
 }
 
 /*
- * Checks the timer of one SNI-routed connection. If it has expired, injects an empty TCP segment, whose processing then
- * handles the timeout. Returns the number of injected segments: 0 or 1.
+ * If a connection's timer has expired, injects an empty TCP segment. The code that receives this segment handles the
+ * timeout. Returns the number of injected segments: 0 or 1.
  */
 __noinline int hello_wake(hook_context *context, __u32 set, __u32 way)
 {

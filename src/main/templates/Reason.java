@@ -15,7 +15,7 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /** The data path consumed the packet. It answers the client itself until the TLS SNI selects a target. */
+        /** The data path answered or absorbed the packet itself, while it waits for the SNI to select a target. */
         TAKEN;
 
         /** Returns the verdict's name as shown in metrics and {@code weir status}. */

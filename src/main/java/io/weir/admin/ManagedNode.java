@@ -38,7 +38,7 @@ import java.util.function.Supplier;
  * @param stats connection statistics
  * @param diagnosis troubleshooting tools: lists failed connections, explains decisions and traces packets
  * @param cluster the node's cluster
- * @param notices subscribes to changes of targets, VIPs and peers, given the size of the subscriber's queue
+ * @param notices subscribes to changes of targets, VIPs and peers; its argument is the queue size
  * @param reload reloads the configuration; empty if the node has no configuration file
  * @param configurations the configuration's revision history, and how it differs from the peers' configurations
  * @param vips the node's role in each VRRP instance
@@ -97,7 +97,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** Whether a reboot will end standby, because standby was forced although it could not be saved to disk. */
+        /** Whether a reboot will end standby. This happens if a forced standby could not be saved to disk. */
         boolean endsWithReboot();
 
         /**
@@ -134,8 +134,8 @@ public record ManagedNode(
         Optional<? extends Revisions> revisions();
 
         /**
-         * Compares this node's configuration with that of each live peer, and returns the differences by peer name. The
-         * value is empty for a peer that does not report its configuration.
+         * Compares this node's configuration with that of each live peer, and returns the differences by peer name. A
+         * peer that does not report its configuration maps to {@code Optional.empty()}.
          */
         Map<String, Optional<List<Change>>> toPeers();
 

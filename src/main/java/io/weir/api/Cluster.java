@@ -25,7 +25,7 @@ public interface Cluster {
         return status().behind();
     }
 
-    /** Returns a node's configured ID, or else its host name. If nodes share a host name, their IDs are added. */
+    /** Returns a node's configured ID, or else its host name. An ambiguous host name gets a generated ID appended. */
     default String nameOf(NodeId node) {
         return node.name();
     }
@@ -71,8 +71,8 @@ public interface Cluster {
 
     /**
      * Sets a target's health, circuit or drain state on all nodes, including this one. For health, the latest call
-     * wins. A drain lasts until it is undone. Throws RefusedException (NOT_NOW) if there is no cluster, if the cluster
-     * does not share this kind of state, or if this node already stores too many states for unconfigured targets.
+     * wins. A drain lasts until it is undone. Throws RefusedException (NOT_NOW) if there is no cluster or it does not
+     * share this kind of state. Also throws it if this node tracks too many targets that are not configured here.
      */
     void broadcast(Decision decision);
 

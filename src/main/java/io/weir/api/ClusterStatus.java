@@ -19,7 +19,7 @@ import java.util.TreeSet;
  * @param insecure whether this node runs without keys on an address that other hosts can reach
  * @param keys the number of keys in the keyring; 0 if links are not encrypted
  * @param behind what this node has yet to receive from peers before it is ready; empty after the first synchronization
- * @param trouble why this node could not join the cluster. If it has no peers, lists the seeds that do not answer
+ * @param trouble why this node could not join the cluster, such as seeds that do not answer
  * @param facts the progress of sharing health, circuit and drain states with peers
  * @param flows the state of connection replication; NONE if disabled
  * @param promoted the number of connections taken over from peers since the data path was loaded

@@ -30,7 +30,7 @@ public interface Operations extends AutoCloseable {
 
     Proxies proxies();
 
-    /** Returns a proxy's source routes. If the proxy does not exist, only the methods of the result fail. */
+    /** Returns a proxy's source routes. For an unknown proxy, this call succeeds, but calls on the result fail. */
     Routes routes(String proxy);
 
     /**

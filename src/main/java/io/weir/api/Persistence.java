@@ -13,7 +13,7 @@ public interface Persistence {
     /**
      * One client's entry in the persistence table.
      *
-     * @param group the {@code :group} of proxies that share their entries, or else the proxy's name
+     * @param group the proxy's {@code :group}, or its name if it has none. Proxies in one group share their entries
      * @param server the server, with the port of the client's latest connection
      * @param left the time until the entry expires; each new connection of the client renews it
      */

@@ -40,7 +40,7 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
                 : String.format("%s %-5s ", TIME.format(event.getInstant()), event.getLevel()) + text;
     }
 
-    /** Formats a fatal error message. If stderr is the systemd journal, adds the syslog priority of errors. */
+    /** Formats a fatal error message. If stderr is the systemd journal, marks each line with syslog priority "err". */
     public static String formatProblem(String problem) {
         return JOURNAL ? withPriority(Level.ERROR, problem) : problem;
     }

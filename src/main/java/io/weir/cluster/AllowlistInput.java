@@ -77,7 +77,7 @@ final class AllowlistInput implements ObjectInput {
         return object;
     }
 
-    /** Reads an int. Except in membership records, ints are element counts, which must not exceed the bytes left. */
+    /** Reads an int. If the int is a collection size, it must not exceed the number of bytes left in the message. */
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();

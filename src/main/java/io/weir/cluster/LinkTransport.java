@@ -31,7 +31,7 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /** A dummy seed address. Member lists that scalecube sends to it go to the unreachable peers instead. */
+    /** A dummy seed, so that scalecube always has an address to send its member table to. It is never contacted. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */

@@ -90,7 +90,7 @@ public final class Membership implements AutoCloseable {
                 new NetworkEvents());
     }
 
-    /** Throws {@link IllegalStateException} if this host's name does not resolve, or peers could not reach it. */
+    /** @throws IllegalStateException if this host's name does not resolve, or it has no address for peers to reach */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
         AdvertisedAddress.of(AdvertisedAddress.bound(settings));

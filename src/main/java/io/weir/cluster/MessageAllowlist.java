@@ -161,8 +161,8 @@ final class MessageAllowlist {
     }
 
     /**
-     * Checks that a message's type name (qualifier) matches the class of its content, and that this type may appear in
-     * the enclosing object. A mismatch would crash a thread of scalecube, the cluster membership library.
+     * Checks that a message has the right class of content for its qualifier (type name). Gossip types must be enclosed
+     * in gossip, and other types must not be. A violation would crash a thread of the scalecube library.
      */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());

@@ -81,7 +81,7 @@ final class Roster {
 
     List<MembershipEvent> added(NodeId node, UUID boot, PeerAddress address, long now) {
         if (node.equals(self)) {
-            return List.of(); // ignore this node's own name; the handshake detects if a peer uses it too
+            return List.of(); // a peer that uses this node's name is detected by the handshake, not here
         }
         Instance next = new Instance(node, boot, address, now);
         Instance holder = holders.get(node);
@@ -234,9 +234,9 @@ final class Roster {
     }
 
     /**
-     * Decides whether to keep an outgoing connection, based on which node answered at the dialed address. The
-     * connection is closed in two cases: the dialed address belongs to a different member, or a known member answered
-     * at an alias such as a VIP. A known member is contacted only at its own address.
+     * Decides whether to keep an outgoing connection. It is closed if the called address belongs to one member but
+     * another node answered. It is also closed if a known member answered at an alias such as a VIP, because members
+     * are contacted only at their own addresses.
      *
      * @param own the address that the answering node advertises
      */

@@ -218,13 +218,13 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     /**
      * Sends an operator's decision about a target to all nodes, where it overrides the current state.
      *
-     * @return false if this kind of state is not shared, or if the target is not configured here and the store is full
+     * @return false if this kind of state is not shared, or if too many unconfigured targets are stored to add this one
      */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the test for whether this node holds replicas of a peer's flows that no node has taken over yet. */
+    /** Sets a predicate that tells whether an absent peer still has flows that no other node has taken over. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

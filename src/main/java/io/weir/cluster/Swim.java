@@ -113,7 +113,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Returns ", HOSTNAME," or "" for an error message. UnknownHostException does not provide the host's name. */
+    /** Returns this host's name between commas, or "" if unknown. UnknownHostException has no getter for it. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }

@@ -102,8 +102,8 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // If a whole :sni-routes list is added or removed, report each route separately, as the text of one big
-            // change would be truncated. :source-routes is not split, because API clients expect a single change.
+            // The whole list was added or removed. Report one change per route, because one big change would be
+            // truncated. Do not do the same for :source-routes, where API clients expect a single change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later

@@ -134,7 +134,7 @@ public final class ConfigFile {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException invalid) { // the text may be JSON, which can parse as EDN, so try to give a hint
+        } catch (ConfigException invalid) { // JSON or a missing quote can still parse as EDN, so check for both
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))

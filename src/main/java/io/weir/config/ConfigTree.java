@@ -13,8 +13,8 @@ import java.util.Map;
 
 /**
  * Converts a configuration to a tree of plain Java maps, with the same keys as in the file. The values are maps, lists,
- * strings, numbers, booleans and {@link io.weir.config.schema.Keyword}s. A key for which nil has its own meaning gets
- * an {@code Optional} value. List items are computed on access, so a tree takes little memory.
+ * strings, numbers, booleans and {@link io.weir.config.schema.Keyword}s. If a key accepts nil as a value, its value is
+ * an {@code Optional}. List items are computed on access, so a tree takes little memory.
  */
 public final class ConfigTree {
 

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Attaches the data path to interfaces. Updates the sysctls, and the maps that describe the host, whenever attachments,
- * listeners or targets change. Only the engine's thread may use this class.
+ * Attaches the data path to interfaces. When attachments, listeners or targets change, updates the sysctls and the BPF
+ * maps that describe the host. Only the engine's thread may use this class.
  */
 final class HostSetup {
 
@@ -58,7 +58,7 @@ final class HostSetup {
         refresh();
     }
 
-    /** Detaches from an interface. Stops XDP redirects to it first, since many drivers need XDP on to accept them. */
+    /** Stops XDP redirects to an interface, then detaches. Many drivers accept redirects only with XDP attached. */
     void detach(String name) {
         stopRedirects(name);
         log(sysctls.closeLocalnet(Optional.of(name)));
@@ -90,8 +90,8 @@ final class HostSetup {
     }
 
     /**
-     * Notes a target's kind of address. Returns true for the first IPv6 target and for the first IPv4 loopback target.
-     * The caller must then run {@link #prepareAll}, because these targets need additional kernel settings.
+     * Records whether a target has an IPv6 address or an IPv4 loopback address. Each kind needs extra kernel settings.
+     * Returns true for the first target of each kind, to tell the caller to run {@link #prepareAll}.
      */
     boolean note(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;

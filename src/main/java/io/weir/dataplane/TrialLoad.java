@@ -69,7 +69,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
         return new TrialLoad(List.copyOf(stoppers), List.copyOf(losses));
     }
 
-    /** Returns the kernel's distinct errors for these programs. An old kernel gives the same error for each program. */
+    /** Returns why the kernel refuses these programs. Omits duplicates, as an old kernel gives one reason for all. */
     private static List<String> refusals(BpfObjects objects, List<String> programs, String consequence) {
         programs.forEach(objects::preload);
         return programs.stream()

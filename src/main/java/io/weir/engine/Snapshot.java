@@ -152,7 +152,7 @@ public record Snapshot(
         OPERATOR
     }
 
-    /** Whether {@code others} has the same ProxyStatus objects, as it does if only counters changed since then. */
+    /** Whether {@code others} holds the very same ProxyStatus objects. They are reused if only counters change. */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;
@@ -165,7 +165,7 @@ public record Snapshot(
         return true;
     }
 
-    /** Returns the targets whose index is unchanged in the later snapshot. Other indices may have been reused. */
+    /** Returns the targets that have the same index in {@code later}. A removed target's index can be reused. */
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);

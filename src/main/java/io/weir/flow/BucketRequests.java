@@ -16,12 +16,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The hash buckets with flows that both this node and the peer forward. A node gives up such a flow after 2 s
-     * without packets, so these buckets are requested again a little later than that.
+     * The hash buckets with flows that both this node and the peer claim. A node gives up its claim once it has seen no
+     * packet of the flow for 2 s. The retry waits slightly longer, so that the conflict can end first.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The {@link #contested} flows' buckets in this node's own table, which is hashed with a different key. */
+    /** The local hash buckets of the flows that both nodes claim. Each node hashes flows with its own key. */
     private BitSet contestedHere = new BitSet();
 
     /**
@@ -85,7 +85,7 @@ final class BucketRequests {
         refused.add(fingerprint, now);
     }
 
-    /** Records that this node and the peer both forward a flow. {@code ownBucket} is the flow's local hash bucket. */
+    /** Records that this node and the peer both claim a flow. {@code ownBucket} is the flow's local hash bucket. */
     void contested(long fingerprint, int ownBucket, long now) {
         contested.add(fingerprint, now);
         contestedHere.set(ownBucket);
@@ -121,7 +121,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** Returns and clears {@link #contestedHere} once its retry is due. Until then, returns an empty set. */
+    /** Returns the local buckets to resend to the peer, and forgets them. Empty until {@link #contested} is due. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

@@ -15,14 +15,14 @@ import java.util.function.Consumer;
  * by index. The sizes in parentheses are in bytes.
  *
  * <pre>
- * listeners (2), then each: flags (1; 1 = UDP, 2 = IPv6), address (4 or 16), port (2), proxy name length (1), name
- * targets (2), then each: flags (1; 2 = IPv6), address (4 or 16), port (2), zone name length (1), name
- * flows (2), then each: flags (1; 1 = closed, 8 = direct return, others below), listener (2), target (2),
+ * listener count (2); per listener: UDP and V6 flags (1), address (4 or 16), port (2), proxy name length (1), name
+ * target count (2); per target: V6 flag (1), address (4 or 16), port (2), zone name length (1), name
+ * flow count (2); per flow: CLOSED, DIRECT and the flags below (1), listener index (2), target index (2),
  *         client address (4 or 16), client port (2), age in ms (4), idle time in ms (4), and then
- *     with flag 2 (SYN-proxied):  TCP sequence offset (4), window scales (1)
- *     with flag 4 (source NAT):   source address (4 or 16, in the target's family), source port (2)
- *     with flag 16 (tunnel):      GUE port, or 0 without GUE (2)
- *     with flag 32:               the bits of {@link CloseFlags}, not all zero (1)
+ *     if SPLICED:      TCP sequence offset (4), window scales (1)
+ *     if TRANSLATED:   NAT source address in the target's family (4 or 16), NAT source port (2)
+ *     if TUNNEL:       GUE port, or 0 without GUE (2)
+ *     if CLOSE_FLAGS:  the bits of {@link CloseFlags}, not all zero (1)
  * </pre>
  */
 final class ChangesWriter {

@@ -14,7 +14,7 @@ public record CloseFlags(int bits) {
     /** Either end has sent an RST. */
     public static final int RESET = 4;
 
-    /** An operator or {@code :on-unhealthy :reset} has killed the connection. Only close events carry this flag. */
+    /** Weir has ended the connection, for example at an operator's request. Only close events carry this flag. */
     public static final int DELETED = 8;
 
     /** The target has sent an RST, or has sent a FIN and then acknowledged the client's FIN. */

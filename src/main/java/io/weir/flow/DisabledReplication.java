@@ -8,8 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Stands in for flow replication when it is disabled on this node. Sends each peer a SILENCE frame, which makes the
- * peer drop its replicas of this node's flows. The peer might miss that frame, or might have declared this node dead.
- * So this class also answers every incoming frame with SILENCE. Each peer keeps sending one frame per second.
+ * peer drop its replicas of this node's flows. A peer may miss that frame, or forget it after declaring this node dead.
+ * To repeat it, this class answers every incoming frame with SILENCE. Peers send a frame every second.
  */
 public final class DisabledReplication implements Replication {
 

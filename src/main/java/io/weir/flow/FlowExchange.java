@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
  * Implements flow replication. It sends this node's flows to every peer, and stores replicas of the peers' flows. Times
  * are nanoseconds of a monotonic clock. No method blocks. Not thread-safe.
  *
- * <p>A flow's owner is the last node that reported it as open. {@link ReplicatedFlows} resolves flows that two nodes
- * forward, {@link OrphanedFlows} handles the flows of absent nodes, and {@link VipMoves} handles those of a moved VIP.
+ * <p>A flow's owner is the last node that reported it as open. For changes of owner, see {@link ReplicatedFlows} (two
+ * nodes forward the same flow), {@link OrphanedFlows} (the owner is gone) and {@link VipMoves} (the VIP has moved).
  */
 final class FlowExchange {
 
@@ -121,8 +121,8 @@ final class FlowExchange {
     }
 
     /**
-     * Called when a new flow reuses the addresses and ports of an earlier flow. If a peer's Weir version is too old to
-     * store the new flow, the peer would keep the earlier one. So this method tells it to close the earlier flow.
+     * If this flow reuses the addresses and ports of an earlier flow, closes the earlier flow on some peers: those
+     * whose Weir version is too old to store the new flow. They would otherwise keep the earlier flow.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -165,7 +165,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** Handles a peer's clean shutdown. The takeover of its flows is delayed, as its data path may still forward. */
+    /** Handles a peer's clean shutdown. Its data path may keep running, so its flows are taken over only later. */
     void left(NodeId peer, long now) {
         clock = now;
         down(peer);
@@ -180,7 +180,7 @@ final class FlowExchange {
         incoming.values().forEach(peer -> peer.flows().requests().configured());
     }
 
-    /** Starts an immediate checksum comparison, to verify that this node's and the peers' replicas are correct. */
+    /** Compares checksums with all peers now, to verify the replicas on both sides. */
     void compareNow(long now) {
         outgoing.values().forEach(peer -> peer.sendDigest(now));
         links.keySet().forEach(peer -> incoming(peer).compareNow());
@@ -238,10 +238,10 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle TCP connections after a peer reconnects, as their FINs or RSTs may have passed through that peer.
+     * Probes idle TCP connections after a peer reconnects, to find those that were closed through that peer.
      *
-     * <p>The probes wait until the peer has acknowledged all of this node's flows, as the peer may hold the VIP and get
-     * the replies. Without the flow, it would forward a reply without NAT, and the client would send an RST.
+     * <p>First waits until the peer has acknowledged all of this node's flows, because replies to the probes may reach
+     * the peer. A peer that lacks the flow would forward a reply without NAT, and the client would answer with an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
@@ -273,7 +273,7 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** Starts or continues a scan of the flow table. If a peer requests a scan, it preempts a periodic scan. */
+    /** Starts or continues a scan of the flow table. A scan that a peer requests replaces a periodic scan. */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS

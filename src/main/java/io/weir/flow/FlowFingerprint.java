@@ -9,12 +9,11 @@ import java.util.Arrays;
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
  * shared secret, so that clients cannot choose addresses and ports that collide.
  *
- * <p>The top 45 bits are the flow's identity: a hash of protocol, client and VIP. The top ten bits also select a hash
- * bucket. The 18 bits below the identity hash the target, the forwarding details and the identity. Without the identity
- * in them, two flows could swap targets unnoticed by their bucket's XOR checksum. Bit 0 is zero and free for callers.
+ * <p>Bits 63 to 19 are the flow's identity: a hash of protocol, client and VIP. Bits 63 to 54 also select its bucket.
+ * Bits 18 to 1 are a hash of the target and the forwarding details. Bit 0 is zero, and free for callers to use.
  *
- * <p>With a million flows, the chance that any two have the same identity is 1 in 64. Those two flows are then
- * replicated as one.
+ * <p>Two flows with the same identity are replicated as one. Among a million flows, the chance of such a pair is about
+ * 1 in 64.
  */
 final class FlowFingerprint {
 
@@ -37,6 +36,7 @@ final class FlowFingerprint {
                         flow.vip().address())
                 & ~REST;
         Endpoint target = flow.target();
+        // Mix in the identity, so that the XOR of a bucket's fingerprints changes if two flows swap targets.
         long destination =
                 mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
         long both = identity | destination;
@@ -44,8 +44,8 @@ final class FlowFingerprint {
     }
 
     /**
-     * Packs the sequence offset and window scales of an SNI-routed flow into a hash input, leaving the low 16 bits for
-     * the target's port. Returns 0 for other flows, so that their hashes match those of older Weir versions.
+     * Encodes the TCP sequence offset and window scales of an SNI-routed flow for hashing. The low 16 bits stay free
+     * for the target's port. Returns 0 for other flows, so that their hashes match older Weir versions.
      */
     private static long splice(FlowRecord flow) {
         return flow.splice()
@@ -53,7 +53,7 @@ final class FlowFingerprint {
                 .orElse(0L);
     }
 
-    /** Returns the hash input for source NAT or DSR. For plain NAT it is 0, to keep the hash of older Weir versions. */
+    /** Encodes the forwarding mode for hashing. Plain NAT is 0, so that its hashes match older Weir versions. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn way = flow.directReturn().get();

@@ -36,7 +36,7 @@ final class FlowFrameWriter {
 
     private FlowFrameWriter() {}
 
-    /** Returns the lowest frame version that can encode this flow. Each {@link FlowKind} has its own (2 to 5). */
+    /** Returns the lowest frame version that can encode this flow. Versions 2 to 5 each added one {@link FlowKind}. */
     static int versionFor(FlowRecord flow) {
         if (flow.crossesFamilies()) {
             return NEWEST_VERSION;

@@ -28,13 +28,13 @@ record FlowOwners(
         return carried.contains(flow);
     }
 
-    /** Returns the newest {@link FlowKind} that a peer can store. A disconnected peer is assumed to store all. */
+    /** Returns the newest {@link FlowKind} that a peer supports. Assumes that a disconnected peer supports all. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Whether the peer's Weir version can store this node's flow with the addresses and ports of {@code flow}. */
+    /** Looks up this node's own version of the flow, and returns whether the peer supports its {@link FlowKind}. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }
@@ -71,7 +71,7 @@ record FlowOwners(
                 .findFirst();
     }
 
-    /** Asks all peers except {@code owner} to resend any flow of theirs with this flow's addresses and ports. */
+    /** Asks each peer except {@code owner} to resend its own version of this flow, if it has one. */
     void requestFromOthers(NodeId owner, FlowRecord flow) {
         incoming.forEach((other, stream) -> {
             if (!other.equals(owner)) {

@@ -53,7 +53,7 @@ public final class Frames {
     /** Reads a count (2 bytes) and that many elements. */
     public static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         int count = in.getChar();
-        // The count is untrusted, so allocate no more elements than the remaining bytes can hold, at 7 bytes each.
+        // The count is untrusted, so limit the initial capacity to what the frame can hold at 7 bytes per element.
         List<T> elements = new ArrayList<>(Math.min(count, in.remaining() / 7));
         for (int i = 0; i < count; i++) {
             elements.add(element.apply(in));

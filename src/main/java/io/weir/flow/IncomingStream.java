@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * LOST  ── HELLO ──▶ HELLO_RECEIVED ── BEGIN ──▶ SYNCING ── END ──▶ LIVE
  * LIVE  ── BEGIN ──▶ REPAIRING ── END ──▶ LIVE
  * any   ── HELLO ──▶ HELLO_RECEIVED
- * any   ── SILENCE ──▶ SILENT, which answers AGAIN to anything but HELLO
+ * any   ── SILENCE ──▶ SILENT, where every frame except HELLO and SILENCE is answered with AGAIN
  * any   ── a frame is missing, malformed or unexpected, or a repair's checksum is wrong ──▶ LOST, sends AGAIN
  * </pre>
  */
@@ -50,7 +50,7 @@ final class IncomingStream {
     long repairs;
     long restarts;
 
-    /** Counts the frames of the initial sync, and the HELLO frames that the peer repeats before that sync. */
+    /** A frame count that grows while the peer is preparing or sending its initial sync. */
     long progress;
 
     IncomingStream(NodeId owner, Shadows shadows, FlowOwners owners, Consumer<FlowFrame.Answer> answers, long now) {
@@ -124,7 +124,7 @@ final class IncomingStream {
             return;
         }
         if (state == State.LOST || state == State.SILENT) {
-            sendRestartRequest(frame.stream(), now); // if SILENT, the peer may have re-enabled replication
+            sendRestartRequest(frame.stream(), now); // a SILENT peer may have re-enabled replication
             return;
         }
         if (frame.stream() != stream) {
@@ -251,7 +251,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            // This node and the peer may both claim a flow. Resend our claims, so that the peer sees the conflict.
+            // Resend the flows that both this node and the peer claim to own, so that the peer sees the conflict.
             owners.resend(owner, flows.requests().settle(now));
             answers.accept(new FlowFrame.Ask(stream, due));
         }

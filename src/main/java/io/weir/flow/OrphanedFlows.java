@@ -12,13 +12,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Decides which node takes over (claims) each flow of an absent node, called the owner. The remaining nodes divide the
- * flows by rendezvous hashing. A dead owner's flows are claimed at once. If the owner shut down cleanly, or was missing
- * when this process started, the claim waits for {@link Replication#ABSENCE}, because the owner may still be forwarding
- * or may return.
+ * Takes over (claims) the flows of a node that has gone, called the owner. The remaining nodes divide the flows by
+ * rendezvous hashing, and each claims its share. If the owner is dead, they do so at once. If it shut down cleanly, or
+ * was missing when this process started, it may still be forwarding or may return. In these cases, they first wait for
+ * the period {@link Replication#ABSENCE}.
  *
- * <p>Later, every node claims all flows that are still left. That way, no flow is lost even if the nodes had different
- * views of the cluster.
+ * <p>After a further wait, each node claims all flows that nobody has claimed. That way, no flow is lost even if the
+ * nodes had different views of the cluster.
  *
  * <pre>
  * state               event                        next      action
@@ -50,7 +50,7 @@ final class OrphanedFlows {
 
     /**
      * @param holds returns the newest {@link FlowKind} that a given peer's version of Weir supports
-     * @param gone a callback that receives an absent node's id before any of that node's flows is taken over
+     * @param gone called with a node's id just before this node starts to take over its flows
      */
     OrphanedFlows(NodeId self, Shadows shadows, Function<NodeId, FlowKind> holds, Consumer<NodeId> gone) {
         this.self = self;
@@ -69,7 +69,7 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                claim(other, survivors); // the dead node's share of this absent node's flows must be divided again
+                claim(other, survivors); // "other" left earlier, and the dead node had a share of its flows
             }
         });
     }
@@ -133,7 +133,7 @@ final class OrphanedFlows {
      * messages are needed (rendezvous hashing, Thaler and Ravishankar 1998). This node is always a candidate.
      */
     private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
-        // All nodes must compute the same hash. So omit the secret key and the target, which can differ between nodes.
+        // All nodes must get the same hash, so use 0 as the secret key and hash only protocol, client and VIP.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
         return heirs.stream().noneMatch(other -> {

@@ -132,8 +132,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
         }
-        // The event may have been queued while this process was busy or paused. Add that time to the flow's age and
-        // idle time here, because the peer corrects them only for the delay of the frame, not of the event.
+        // The event may have waited while this process was busy or paused. The peer cannot know of this wait, so add it
+        // to the flow's age and idle time here.
         Duration waited = Duration.ofNanos(now - at);
         if (add(open, waited.toMillis() < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
             batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
@@ -154,8 +154,8 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // The peer adds the same delay to the age of every flow in a frame: the time since the frame's first flow was
-        // added. A flow that is added much later would therefore appear too old, so it goes into a new frame.
+        // Start a new frame if this one is old. The peer adds the frame's age to the age of each flow in it, so a flow
+        // that joins the frame late would appear too old.
         if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }

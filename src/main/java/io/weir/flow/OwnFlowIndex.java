@@ -18,7 +18,7 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** The flows that older Weir versions may not support, by kind. A peer's checksums omit unsupported kinds. */
+    /** The flows that an older peer may not support, by kind, so that they can be left out of its checksums. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** The factory for the values of {@link #special}. It is a field, to avoid allocating a lambda per flow. */

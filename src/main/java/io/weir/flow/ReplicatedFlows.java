@@ -17,12 +17,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Tracks the flows that one peer (their owner) reports, and stores replicas of them (shadows) in this node's kernel.
- * Times are in nanoseconds.
+ * Tracks the flows that one peer ({@code owner}) reports, and stores replicas of them in this node's kernel. The code
+ * calls a replica a "shadow". Times are in nanoseconds.
  *
- * <p>If two nodes forward the same flow, they repeatedly compare how long it has been idle on each (in whole seconds,
- * at growing intervals). A node gives the flow up if the flow has been idle there two seconds longer than on the other
- * node. If the peer closes a flow that this node still forwards, this node resends the flow to the peer.
+ * <p>Two nodes may both forward the same flow. To decide which one keeps it, they compare the flow's idle times in
+ * whole seconds, at growing intervals. The node whose idle time is longer by {@link #MARGIN} gives the flow up. If the
+ * peer closes a flow that this node still forwards, this node resends the flow to the peer.
  *
  * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table. The
  * number of hashes is limited to twice the table's capacity. A peer that exceeds this limit counts as out of sync. Its
@@ -30,7 +30,7 @@ import java.util.function.Predicate;
  */
 final class ReplicatedFlows {
 
-    /** If both nodes forward a flow, this node gives it up once it has been idle this much longer than on the peer. */
+    /** If both nodes forward a flow, this node gives it up once its own idle time exceeds the peer's by this much. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
@@ -66,11 +66,10 @@ final class ReplicatedFlows {
     /** Whether the peer has reported more flows than this node can track. If so, the flow checksums cannot match. */
     private boolean overfull;
 
-    // Counts of the peer's flows that did not fit (refused), that this node forwards itself (kept), and whose target is
-    // not configured here (unknown). ReplicationStatus reports them.
-    long refused;
-    long kept;
-    long unknown;
+    // For ReplicationStatus, these fields count the peer's flows that got no replica.
+    long refused; // there was no room
+    long kept; // this node forwards the flow itself
+    long unknown; // the flow's target is not configured on this node
 
     ReplicatedFlows(NodeId owner, Shadows shadows, FlowOwners owners) {
         this.owner = owner;
@@ -87,7 +86,7 @@ final class ReplicatedFlows {
         return flows.digest();
     }
 
-    /** Whether the peer has exceeded the limit on tracked flows. Stays true until it is down to 15/16 of the limit. */
+    /** Whether the peer has too many flows to track. Stays true until the flow count falls to 15/16 of the limit. */
     boolean isOverfull() {
         overfull &= flows.size() > maxRemembered() - maxRemembered() / FREE_PART;
         return overfull;
@@ -154,7 +153,7 @@ final class ReplicatedFlows {
         hasOldShadows &= !all;
     }
 
-    /** Compares the checksum of each hash bucket, and requests those that differ. Returns true if all match. */
+    /** Requests the flows of each hash bucket whose checksum differs from the peer's. Returns true if none differs. */
     boolean compare(FlowFrame.BucketSums sums) {
         BitSet differing = flows.differing(sums.counts(), sums.sums());
         requests.differing(differing);
@@ -162,8 +161,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend its flow with the same addresses and ports as {@code flow}, if it has reported one. Only
-     * one replica fits these addresses and ports, so another peer's flow may have overwritten this peer's replica.
+     * Asks this peer to resend a flow, if this peer has reported it. When two peers report the same addresses and
+     * ports, the kernel keeps only one replica. So the replica from this peer may have been overwritten.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -183,9 +182,9 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Handles each replica whose flow the owning peer no longer reports. If another peer reports the flow, that peer
-     * becomes the owner. If the owner has lost its flow table, the flow is still open, so this node takes it over.
-     * Otherwise the flow has ended, and its replica is removed.
+     * Cleans up the replicas of flows that this peer no longer reports. Normally such a flow has ended, and its replica
+     * is removed. There are two exceptions. If another peer reports the flow, the replica is reassigned to that peer.
+     * Failing that, if this peer has lost its flow table, the flow may still be open, so this node takes it over.
      *
      * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
      * not know which replicas the other nodes hold.
@@ -215,7 +214,7 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // The replica may have overwritten that of another peer, so ask the other peers to resend the flow.
+                    // This replica may have overwritten one from another peer, so ask the other peers to resend theirs.
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -273,8 +272,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN and RST flags that precede the close event {@code changes[index]}. {@link #apply} uses only a
-     * flow's last change, and a close event has no flags. Without the flags, this node's own flow would stay open.
+     * Applies the change that precedes the close event {@code changes[index]}, if that change reports a FIN or an RST.
+     * {@link #apply} skips all but the last change of a flow, so this node would miss the flag and keep its flow open.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -342,8 +341,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // Both nodes forward the flows in kept(). Request these flows again later, to decide which node gives them up.
-        // Skip a flow if the peer's Weir version cannot store a replica of it, because the peer would never give it up.
+        // kept() lists the flows that both nodes forward. Request them again later, to decide which node gives them up.
+        // Skip flows for which the peer's Weir version cannot store a replica: the peer would never give those up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

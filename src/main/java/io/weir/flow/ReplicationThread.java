@@ -73,7 +73,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return status;
     }
 
-    /** Returns a frame count that grows only while the initial sync of some peer's flows is pending or running. */
+    /** Returns a counter that grows as long as a peer is preparing or sending the initial copy of its flows. */
     public long progress() {
         return progress;
     }

@@ -14,11 +14,11 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Stores replicas of a peer's flows. If a stored flow has the same addresses and ports as an incoming flow, but
-     * another target or TCP sequence offset, they are different connections, and the newer one is kept.
+     * Stores replicas of a peer's flows. The table may already have a flow with the same addresses and ports. If its
+     * target or TCP sequence offset differs, it is a different connection, and the newer connection is kept.
      *
-     * <p>If they are the same connection, the incoming flow replaces a stored replica, even one from another peer. It
-     * also turns a flow that this node forwards itself into a replica, unless one of these conditions holds:
+     * <p>Otherwise it is the same connection. An existing replica is replaced, even if another peer owns it. A flow
+     * that this node forwards itself becomes a replica, except in these cases:
      * <ul>
      * <li>This node's last packet is under two seconds old, or is newer than the peer's last packet.
      * <li>The peer reports the flow as open, but here it is closing (full NAT) or the client has closed it (DSR).
@@ -36,8 +36,8 @@ public interface Shadows {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Scans the whole table, removes the {@code owner} peer's replicas that match {@code gone}, and returns their
-     * number. The predicate may call {@link #handOver}, but only for replicas that the scan has already visited.
+     * Removes each of this peer's replicas for which {@code gone} returns true, and returns their number. Scans the
+     * whole table. The predicate may call {@link #handOver}, but only for replicas that the scan has already visited.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 

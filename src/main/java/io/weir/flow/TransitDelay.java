@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Network delays below this value are not added to a replicated flow's age, which saves copying the flow record.
-     * This is harmless: when the data path compares the ages of two flows, it allows a difference of 500 ms.
+     * A delay is normally added to the age of a replicated flow. Delays below this value may be ignored, to avoid
+     * copying the flow record. The error is harmless: the data path compares ages with a tolerance of 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

@@ -65,7 +65,7 @@ final class VipMoves {
         }
     }
 
-    /** Whether this is an open TCP flow whose VIP has moved here. A closed flow would get logged on both nodes. */
+    /** Whether to take over the flow. Closed flows are left out, because both nodes would log them. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

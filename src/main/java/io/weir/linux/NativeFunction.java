@@ -104,7 +104,7 @@ public final class NativeFunction {
         return result;
     }
 
-    /** Calls a function that captures errno, and throws a {@link KernelException} if the result is NULL or negative. */
+    /** Calls a function that sets errno. Throws a {@link KernelException} on a NULL or negative result. */
     public Object checkErrno(String operation, Object... arguments) {
         Libbpf.Log log = Libbpf.Log.start();
         try (Arena arena = Arena.ofConfined()) {

@@ -31,7 +31,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The extra values (notes) that this list carries. The map key of a note is that note's default value. */
+    /** The extra values attached to this list. Each kind of value has its own default, which serves as the map key. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -40,8 +40,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns a list of the elements with the extra value {@code note} attached. Notes are keyed by their default
-     * value, which is passed as {@code none}. An existing note with that key is replaced, and other notes are kept.
+     * Attaches an extra value, {@code note}, to a list. {@code none} is the default for this kind of value, and also
+     * identifies the kind. An attached value of the same kind is replaced. Values of other kinds are kept.
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
@@ -51,7 +51,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
-    /** Returns a list of {@code elements} that also carries the extra values (notes) attached to {@code source}. */
+    /** Returns a list of {@code elements} with the same extra values attached as {@code source} has. */
     static <T> List<T> withNotesOf(List<T> source, List<T> elements) {
         return source instanceof AnnotatedList<T> old
                 ? new AnnotatedList<>(List.copyOf(elements), old.notes)

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /**
  * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions. A source prefix covers source NAT
- * addresses. The source prefixes are stored as a note on the list {@code vips} (see {@link AnnotatedList}).
+ * addresses. To keep the record's components unchanged, {@code vips} carries these prefixes: see {@link AnnotatedList}.
  *
  * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */

@@ -21,9 +21,9 @@ public final class BoundTargets {
     }
 
     /**
-     * Reports two errors of link-local targets. The first is an interface on which Weir would miss the replies: {@code
-     * :reply-interfaces} is set without the target's interface, and no listener uses that interface. The second is a
-     * pair of targets with the same address and port on different interfaces.
+     * Reports link-local targets that have the same address and port but different interfaces. If {@code
+     * :reply-interfaces} is set, also reports each link-local target whose interface is neither in that list nor used
+     * by a listener. Weir would miss the replies of such a target.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

@@ -144,7 +144,7 @@ public record Cluster(
         }
     }
 
-    /** Whether the bind address is configured or detected. Stored as a note on the seeds ({@link AnnotatedList}). */
+    /** Whether the bind address is configured or detected. The {@link AnnotatedList} of seeds carries this value. */
     private enum Binding {
         AS_WRITTEN,
         AUTO

@@ -71,7 +71,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target omits its port, which is not allowed with a single-port listener or with a health check. */
+    /** A target has no port, but needs one. */
     record NoPort(int proxy, Destination target, Why why) implements Contradiction {
 
         public enum Why {

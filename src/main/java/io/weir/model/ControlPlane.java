@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The settings that only the control plane uses, not the data path.
+ * The settings of a node's features, such as health checks, load balancing, the admin API and clustering.
  *
  * @param rateLimits the rate limits for new connections
  * @param dnsCache the file that stores resolved addresses for the next start

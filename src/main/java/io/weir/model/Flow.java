@@ -69,9 +69,9 @@ public record Flow(
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**
-     * The TCP translation for a connection that is routed by SNI. To read the TLS ClientHello, the data path completes
-     * the client's handshake itself, and then joins (splices) it to a second handshake with the target. Offset and
-     * scales are fixed for a connection, so they distinguish connections that reuse the same ports.
+     * The values that join (splice) two TCP connections into one. For SNI routing, the data path first accepts the
+     * client's connection itself, reads the TLS ClientHello, and then connects to the target. The values never change
+     * during a connection, so they also tell apart connections that reuse the same ports.
      *
      * @param offset the difference between the sequence numbers that the target sends and those that the client sees,
      *     modulo 2^32

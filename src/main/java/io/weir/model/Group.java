@@ -11,7 +11,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** The largest group whose weights are assumed to be meant as percentages. Weir treats all weights as relative. */
+    /** Weights are relative, but in groups up to this size, users often mean percentages. See Rules.wrongSum. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {

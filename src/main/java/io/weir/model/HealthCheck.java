@@ -91,8 +91,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. If {@code codes} is an {@link AnnotatedList}, the copy takes its
-     * {@link #options()} from that list. Otherwise the copy keeps this check's options.
+     * Returns a copy with new expected HTTP statuses. The copy keeps this check's {@link #options()}, unless {@code
+     * codes} is an {@link AnnotatedList}, which carries its own options.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

@@ -21,7 +21,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes for a health check defined on one target. A reload writes it out with all default values. */
+    /** The heap bytes for a target's own health check. A reload serializes the check, including its defaults. */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
@@ -116,7 +116,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates the heap needed to serialize a health check: 10 bytes per character, and 40 per status code. */
+    /** Estimates the heap to serialize a health check. Each path character adds 10 bytes, each status code 40. */
     private static long written(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

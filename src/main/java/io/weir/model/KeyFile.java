@@ -11,7 +11,7 @@ import java.nio.file.Path;
 /** Reads a secret key that is stored as one line in a file. */
 public final class KeyFile {
 
-    /** The file size limit, which is far larger than any certificate chain. */
+    /** The file size limit. TLS certificate chains are also read with {@link #read}, and fit easily. */
     private static final int MAX_BYTES = 1 << 20;
 
     /** The error message for an unreadable key file. Callers put the file's name in front of it. */

@@ -66,7 +66,7 @@ public record Listen(
                 .filter(first -> hidden().furtherAddresses().stream().allMatch(other -> other.family() == first));
     }
 
-    /** Whether the listener accepts only this host's addresses. True by default if it names no VIP and no interface. */
+    /** Whether the listener has no VIP and accepts connections to any of this host's own addresses instead. */
     public boolean isLocal() {
         return address.isEmpty() && (hidden().isLocal() || interfaces.isEmpty());
     }
@@ -136,12 +136,12 @@ public record Listen(
         return ports.getFirst().first();
     }
 
-    /** Whether the listener has more than one port. Only a multi-port listener's targets may omit their port. */
+    /** Whether the listener has more than one port. If it has only one, each target must specify its own port. */
     public boolean hasPorts() {
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }
 
-    /** Counts this listener's BPF map entries: protocols × port ranges × VIPs. Without VIPs, interfaces count. */
+    /** Counts this listener's BPF map entries: protocols × port ranges × VIPs (or × interfaces, if it has no VIP). */
     public long listeners() {
         return Math.max(1L, address.isPresent() ? addresses().size() : interfaces.size())
                 * ports.size()

@@ -168,8 +168,8 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is unset, translation is
-     * on when the default group has no target in some VIP's address family. A host name counts as both families.
+     * Whether full NAT translates between IPv4 and IPv6. By default it does so only if a VIP has no target of its own
+     * family in the default group. A target given by host name matches both families.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT

@@ -41,8 +41,8 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before returns a proxy's last valid configuration. Parts that still equal that configuration are checked
-     *     only for conflicts with other proxies
+     * @param before returns the last valid version of a proxy. The unchanged parts of a proxy are checked only for
+     *     conflicts with other proxies
      */
     public static void check(
             List<Proxy> proxies,
@@ -237,7 +237,7 @@ public final class Rules {
                         || endpoint.address().family() == clients);
     }
 
-    /** In a small group, weights are percentages. Returns their sum if it is not 100; otherwise empty. */
+    /** Returns the sum of the weights if it is not 100 and the group is small enough that users may mean percent. */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;

@@ -148,8 +148,8 @@ public record Settings(
     }
 
     /**
-     * The settings that were added after the first release. Adding components to the public record would break users'
-     * code. So this object is stored as an annotation on the list of cluster seeds (see {@link AnnotatedList}).
+     * The settings that were added after the first release. They cannot be components of the public record, because
+     * that would break users' code. Instead, the list of cluster seeds carries them (see {@link AnnotatedList}).
      */
     private record Hidden(
             List<IpAddress> sourceAddresses,
@@ -180,8 +180,8 @@ public record Settings(
     }
 
     /**
-     * Returns the prefixes that contain the source addresses of all nodes. Every node announces them by BGP, so that
-     * the targets' replies reach another node if the connection's own node is gone.
+     * Returns the prefixes that contain the source NAT addresses of all nodes. Every node announces these prefixes by
+     * BGP. If a node fails, the targets' replies to its addresses therefore reach another node.
      */
     public List<Cidr> sourceNetworks() {
         return hidden().sourceNetworks();

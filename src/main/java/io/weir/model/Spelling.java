@@ -29,9 +29,9 @@ public final class Spelling {
     private Spelling() {}
 
     /**
-     * Returns the candidate that is most similar to {@code word}. A candidate is preferred if one of its
-     * hyphen-separated parts equals the word, or if it has the same parts as the word in any order. Among equally good
-     * candidates, the smallest edit distance wins, and then the first in the list.
+     * Returns the candidate that is most similar to {@code word}. Candidates are preferred if they contain the word
+     * ("timeout" finds "timeout-ms") or only reorder its parts ("ms-timeout" finds "timeout-ms"). Ties are broken by
+     * the smallest edit distance, and then by list order.
      */
     public static String nearest(String word, Collection<String> candidates) {
         String compared = word.substring(0, Math.min(word.length(), MAX_COMPARED));

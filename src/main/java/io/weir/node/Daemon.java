@@ -154,7 +154,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         requests.request("the file has changed");
     }
 
-    /** Requests a reload if the configuration file was edited during startup. Ignores allow and deny list contents. */
+    /** Requests a reload if the configuration file was edited during startup. Edits of access lists do not count. */
     private void reloadIfChanged(ConfigSource from) {
         try {
             if (reload.preview(from.read()).stream()

@@ -44,7 +44,7 @@ final class NodeOperations extends EngineOperations {
         }
     }
 
-    /** Applies only the node-local settings of a reloaded file. With {@code :revisions true}, the rest is shared. */
+    /** Applies only the node-local settings of a reloaded file. Everything else comes from the current revision. */
     void replaceOwn(Desired desired) {
         revisions.orElseThrow().replaceOwn(desired);
         applySettings.accept(desired.settings());

@@ -38,7 +38,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout for entering standby. In this time, a new peer can sync and keepalived can poll three times. */
+    /** The timeout for entering standby: long enough for a new peer to sync, and for three polls by keepalived. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -52,7 +52,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private volatile boolean isStandby;
 
-    /** True while this node prepares for standby. Peers see it as unavailable, so they cannot enter standby too. */
+    /** True while entering standby. Peers see this node as unavailable, so they do not hand their VIPs to it. */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backup targets of a group get traffic. The ranks, best first, are primary, backup, replaced primary and
- * replaced backup. A target is "replaced" if a backup took over from it and the proxy does not fail back. If fewer than
- * {@code minTargets} primaries are available, the next rank with an available target gets traffic too.
+ * Decides which backup targets of a group get traffic. If fewer than {@code minTargets} primaries are available, the
+ * next rank with an available target gets traffic too. Primaries rank first, and backups second. If the proxy does not
+ * fail back, a target that a backup has replaced moves to a lower rank: third for a primary, fourth for a backup.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -25,8 +25,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. Only a failed health check by this node makes it count as unhealthy. A
-         * peer's report or a pending first check does not, because switching to a backup target may be permanent.
+         * Whether the target is available. A switch to a backup may be permanent, so a target counts as unhealthy only
+         * if it has failed this node's own check. A peer's report or a pending first check is not enough.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();

@@ -20,7 +20,7 @@ import java.util.OptionalLong;
  * <p>Rows are states, and columns are events. Counted is a new sample of connection counts. "Held" means that the
  * operator opened the circuit. PeerOpened and PeerClosed copy a peer's state, including "held", and are never refused.
  *
- * <p>An error opens the circuit if the sliding window then reaches both error-threshold and error-rate-threshold.
+ * <p>The circuit opens when the errors in the sliding window reach both error-threshold and error-rate-threshold.
  * With fewer than min-requests connections in the window, only error-threshold applies. An open circuit counts nothing.
  * If the circuit breaker is disabled on this node, the circuit is closed unless it is held.
  *
@@ -139,7 +139,7 @@ public sealed interface Circuit {
         boolean rateCounts = total.concluded() >= breaker.minRequests();
         boolean tooMany = total.errors() >= breaker.errorThreshold()
                 && (!rateCounts || total.errorRate() >= breaker.errorRateThreshold());
-        // Old successes that leave the window also raise the error rate, so open only if this sample has a new error.
+        // Open only on a new error. The error rate can also rise just because old successes leave the window.
         if (!tooMany || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }
@@ -187,7 +187,7 @@ public sealed interface Circuit {
         return at.isPresent() ? OptionalLong.of(at.getAsLong() + more) : at;
     }
 
-    /** How often a target's weight doubles while its circuit is half open. At least 1 s, the sampling interval. */
+    /** The time between doublings of the weight in a half-open circuit. It is at least the sampling interval, 1 s. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }

@@ -109,7 +109,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether Weir began this drain itself, when a target failed under {@code :failback false}. It has no timeout. */
+    /** Whether this is the automatic drain of a failed target ({@code :failback false}), which never times out. */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }

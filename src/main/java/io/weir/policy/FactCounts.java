@@ -7,13 +7,13 @@ package io.weir.policy;
  * @param said facts sent by this node
  * @param heard facts received from peers, new or not
  * @param changed received facts that were new
- * @param exchanges digest exchanges started by this node
- * @param agreed completed exchanges
+ * @param exchanges how often this node has started to compare its facts with a peer's
+ * @param agreed how many of those comparisons were completed
  * @param ahead facts with a timestamp more than a minute ahead of this host's clock
  * @param malformed invalid frames that were dropped
  * @param otherVersion dropped frames from nodes of another version
  * @param noRoom facts about unconfigured targets that were dropped because too many were stored
- * @param gossipLost gossip dropped because it arrived too fast; the next exchange repairs the loss
+ * @param gossipLost gossip dropped because it arrived too fast; the next comparison repairs the loss
  */
 public record FactCounts(
         long known,

@@ -5,16 +5,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Least-connections balancing by feedback: the lower a target's load, the larger its share of new connections. This
- * class remains only for API compatibility. A node now does least-connections balancing in the data path.
+ * Adjusts weights so that targets with less load get more new connections. This class remains only for API
+ * compatibility: nodes now do least-connections balancing in the data path.
  *
- * <p>A target's load is its connections divided by its weight, or just its connections if weights are ignored. Each
- * target's share is multiplied by a factor, called its level. Each update moves the level a quarter of the way (on a
- * log scale) towards (mean load / load)². An exponent above 2 would balance better, but oscillate.
+ * <p>A target's load is its connection count, optionally divided by its weight. Its level is the factor that scales its
+ * share of new connections. Each update moves the level a quarter of the way (on a log scale) towards
+ * (mean load / load)². An exponent above 2 would balance better, but oscillate.
  *
- * <p>The feedback loop is damped for any connection lifetime. If connections are much shorter than the update interval,
- * each update removes three quarters of the imbalance. Damping is weakest (ratio 1/√3) if connections last about four
- * intervals. A target whose connections last k times as long as others ends up with ∛k times as many connections.
+ * <p>The levels settle for any connection lifetime, but the balance is not exact. If one target's connections last k
+ * times as long as the others, it ends up with ∛k times as many.
  *
  * @param levels the targets' levels at the last update
  */
@@ -25,7 +24,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     private static final double STEP = 0.25;
     private static final double POWER = 2;
 
-    /** Keeps each weight factor between 1/4 and 4 times the mean factor, so that no target is flooded or starved. */
+    /** Keeps each level between 1/4 and 4 times the mean level, so that no target is flooded or starved. */
     private static final double FURTHEST = Math.log(4);
 
     /** Changes below two percent are skipped, because each change rebuilds the Maglev table. */

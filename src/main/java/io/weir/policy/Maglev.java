@@ -11,9 +11,9 @@ import java.util.stream.IntStream;
 
 /**
  * Weighted consistent hashing by Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI
- * 2016), section 3.4. Each target has its own permutation of the slots, and in each round takes the next free slots of
- * that permutation. Unlike in the paper, each target's number of slots (its quota) is computed in advance and spread
- * over the rounds, so its share is exact to one slot.
+ * 2016), section 3.4. The table is filled in rounds. In each round, every target takes free slots in its own
+ * pseudo-random order. Unlike in the paper, each target's total number of slots (its quota) is computed in advance, so
+ * its share of the table is exact to one slot.
  *
  * <p>This is a pure function of targets, weights and size, so every node of a cluster computes the same table.
  */
@@ -96,8 +96,8 @@ public final class Maglev {
 
         int[] take(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // After n rounds, a target must own floor(quota * n / rounds) slots. A division per target and round would
-            // be too slow. So each round adds the quota to a counter, which yields a slot whenever it reaches "rounds".
+            // Spread each target's quota evenly over the rounds, without a slow division: every round earns the target
+            // "quota" credits, and a slot costs "rounds" credits. Unspent credits are carried to the next round.
             int[] carried = new int[quotas.length];
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 /** Builds the round-robin table. Each target gets slots in proportion to its weight, and they are evenly spaced. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. The data path also keeps a list of the table's targets, which has
-     * only one entry per 16 slots. A smaller table could make that list too short (see {@code bpf/select/members.h}).
+     * The minimum number of table slots per target. The data path has a separate list of targets, whose capacity is
+     * 1/16 of the table size. Each target needs two entries there: index and weight (see {@code bpf/select/members.h}).
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 
@@ -39,9 +39,7 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Fills the table so that each target's slots are evenly spaced. For example, the weights A=2 and B=1 give A B A. A
-     * target's i-th slot gets the sort key (i + phase) / weight. The phase is an offset that spreads out targets of
-     * equal weight: among n such targets, the k-th has the phase (k + ½) / n.
+     * Fills the table so that each target's slots are evenly spaced. For example, the weights A=2 and B=1 give A B A.
      *
      * @return for each slot, the position of its target in {@code weights}
      */
@@ -67,6 +65,7 @@ public final class RoundRobinTable {
         return IntStream.range(0, size).map(slot -> round[slot % round.length]).toArray();
     }
 
+    /** Staggers targets of equal weight. Returns when each target's first turn comes, as a fraction of its interval. */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];
         IntStream.range(0, weights.length)

@@ -44,8 +44,8 @@ public record Sample(long started, long concluded, long errors) {
     }
 
     /**
-     * Returns {@code errors / concluded}, capped at 1. The ratio can exceed 1 because a handshake may count as
-     * concluded in one sample, and the reset of that connection as an error in the next.
+     * Returns {@code errors / concluded}, capped at 1. The cap is needed because a handshake can succeed in one sample,
+     * and its connection can be reset in the next. The second sample then has an error without a handshake.
      */
     public double errorRate() {
         return errors == 0 ? 0 : (double) errors / Math.max(errors, concluded);

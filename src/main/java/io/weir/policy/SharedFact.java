@@ -32,8 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false if the node has withdrawn its "unhealthy" result, because it no longer checks the target. If
-     *     another node's check still fails, that node then reports the target as unhealthy.
+     * @param upheld false if the node has stopped checking the target and withdraws its "unhealthy" result. Any other
+     *     node whose check still fails will report the target as unhealthy again.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
@@ -64,9 +64,9 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a circuit breaker. When two states are merged, the higher epoch wins. With equal epochs, the
-     * open state wins. A node closes the circuit by incrementing the last epoch that it has seen. So a node with
-     * outdated knowledge cannot close a circuit that another node has opened in a later epoch.
+     * The shared state of a circuit breaker. In a merge, the higher epoch wins. Within an epoch, open wins over closed.
+     * Closing the circuit therefore starts a new epoch. Epochs keep a node with outdated state from closing a circuit
+     * that another node has since reopened.
      *
      * @param epoch a counter that starts at 1 and increases each time the circuit closes
      * @param held whether the operator opened the circuit, in which case only the operator can close it

@@ -4,9 +4,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Chooses the number of slots of a Maglev table. The sizes are primes, as the algorithm requires. A change of size
- * remaps nearly all new connections. To make such changes rare as a group grows, each size is about twice the previous
- * one. The largest size is 655,373, as in the Maglev paper.
+ * Chooses the number of slots of a Maglev table. The sizes are primes, as the algorithm requires. They are far apart,
+ * so that a growing group rarely changes size: a new size maps nearly every hash to a different slot. The largest size
+ * is 655,373, as in the Maglev paper.
  */
 public final class TableSize {
 
@@ -33,7 +33,7 @@ public final class TableSize {
      *
      * <p>A single target needs one slot. Otherwise the best size is the smallest entry of {@link #SIZES} that is at
      * least 4,099 and gives every target 100 slots or more. It is capped at 655,373, or at 262,147 for more than 64
-     * targets. The fallbacks are all smaller entries with at least one slot per target.
+     * targets. Every smaller size with at least one slot per target is a fallback.
      *
      * @param weights the configured weights of all targets. Include targets that are out of service, so that a failure
      *     or a drain does not change the table size

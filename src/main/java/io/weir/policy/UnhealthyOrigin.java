@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
  * gets new connections only if its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** The target's health is certain: it is either healthy, or has failed this node's own checks. */
+    /** Neither reason applies: the target is healthy, or it has failed this node's own checks. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,
@@ -17,9 +17,9 @@ public enum UnhealthyOrigin {
     UNCHECKED;
 
     /**
-     * If a group has no healthy target, treats its REPORTED targets as healthy. If there are none, treats its UNCHECKED
-     * targets as healthy. {@link WhenNoTarget#REJECT} skips this second step, because an unchecked target may be
-     * unsuitable, such as a database replica instead of the primary.
+     * If a group has no healthy target, treats its REPORTED targets as healthy. If the group still has no healthy
+     * target, does the same for its UNCHECKED targets. With {@link WhenNoTarget#REJECT}, UNCHECKED targets stay
+     * unhealthy, because one of them may be unsuitable, such as a database replica instead of the primary.
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
      */

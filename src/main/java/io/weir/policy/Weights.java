@@ -119,17 +119,15 @@ public final class Weights {
     public record Effective(int weight, int parts, Reason reason) {}
 
     /**
-     * Computes the effective weights. Excluded targets get 0. The others share the sum of all configured weights in
-     * proportion to configured weight × slow start × half-open share × least-connections factor. Rounding uses the
-     * largest remainder method, and the earlier target wins a tie. For example, {@code [50 30 20]} without the middle
-     * target becomes {@code [71 0 29]}.
+     * Computes the effective weights. Normally, excluded targets get 0 and the others take over their weight. For
+     * example, {@code [50 30 20]} without the middle target becomes {@code [71 0 29]}. Slow start, a half-open circuit
+     * breaker and least connections each scale a target's share. Rounding uses the largest remainder method, and the
+     * earlier target wins a tie.
      *
-     * <p>If every target is excluded or has a half-open circuit breaker, the configured weights apply as a last resort.
-     * A target that may fail is better than none, and a half-open target must not get all the traffic. Targets that are
-     * drained, administratively down, unresolved or without an interface still get 0.
-     *
-     * <p>With {@link WhenNoTarget#REJECT}, excluded targets get 0 even if no other target is left, so that clients are
-     * rejected and can try elsewhere.
+     * <p>If every target is excluded or half-open, the configured weights apply as a last resort. A target that may
+     * fail is better than none, and a half-open target must not get all the traffic. Targets that are drained,
+     * administratively down, unresolved or without an interface still get 0. With {@link WhenNoTarget#REJECT}, all
+     * excluded targets still get 0, so that clients are rejected and can try elsewhere.
      *
      * @return the weights in the order of the candidates
      */
@@ -158,9 +156,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}. If the group is small and {@code whole} is below 100,
-     * the sum is only approximate: each weight is then rounded separately, so that equal weights stay equal. For
-     * example, scaling {@code [1 0 1]} to a sum of 3 gives {@code [2 0 2]}, not {@code [2 0 1]}.
+     * Scales the weights to a sum of about {@code whole}. In a small group with {@code whole} below 100, each weight is
+     * rounded separately, so that equal weights stay equal: {@code [1 0 1]} scaled to 3 gives {@code [2 0 2]}. In all
+     * other cases the sum is exact.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

@@ -224,10 +224,7 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends the PROXY protocol header. The header contains the addresses of the check's own connection, because
-     * every server accepts that form.
-     */
+    /** Sends a PROXY header with this connection's addresses, as a server may reject a header without addresses. */
     private static void sendProxyHeader(ProxyProtocol version, Socket socket) throws IOException {
         IpAddress from = IpAddress.of(socket.getLocalAddress());
         IpAddress to = IpAddress.of(socket.getInetAddress());

@@ -16,7 +16,8 @@ public interface DsrCheckRouter {
     DsrCheckRouter NONE = (_, _, _, _) -> {};
 
     /**
-     * Makes the next connection from local port {@code ownPort} reach {@code target}, addressed to the listener's VIP.
+     * Makes the data path deliver the next connection from local port {@code ownPort} to {@code target}. The
+     * connection's packets keep the listener's VIP as their destination.
      *
      * @throws IOException if this host cannot check that VIP
      */

@@ -25,8 +25,8 @@ import javax.net.ssl.SSLException;
 final class FailureClassifier {
 
     /**
-     * The messages of ENOBUFS, ENOMEM, EMFILE, ENFILE, and EPERM from a local firewall. These errors are problems of
-     * this host, not of the target.
+     * The messages of errors that this host causes, not the target: ENOBUFS, ENOMEM, EMFILE, ENFILE and EPERM. EPERM
+     * comes from the local firewall.
      */
     private static final List<String> LOCAL_PROBLEMS =
             List.of("No buffer space", "Cannot allocate memory", "Too many open files", "Operation not permitted");
@@ -47,8 +47,8 @@ final class FailureClassifier {
     }
 
     /**
-     * Changes a failed check's error to NETWORK_UNREACHABLE if this host has no route to the destination. This needs a
-     * separate test, because a local link without carrier causes the same socket timeout as a dead target.
+     * Changes a failed check's error to NETWORK_UNREACHABLE if this host has no route or link to the destination. The
+     * socket's error is not enough, because a local link without carrier causes the same timeout as a dead target.
      */
     static CheckResult blame(CheckResult.Failed failed, InetSocketAddress destination) {
         if (failed.error() == CheckError.CONNECTION_REFUSED) {

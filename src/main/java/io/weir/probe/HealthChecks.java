@@ -76,8 +76,8 @@ public final class HealthChecks implements AutoCloseable {
     }
 
     /**
-     * Diagnoses a failed check of a direct server return target. The check connected to the VIP on the target, so this
-     * method tries the target's own address. If that works, the result says that the target lacks the VIP.
+     * With direct server return, a check connects to the VIP on the target. If the check has failed, this method tries
+     * the target's own address. If the target answers there, the result gets a hint that the target may lack the VIP.
      */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.way().detour();

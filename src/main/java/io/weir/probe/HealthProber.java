@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after at
- * most {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap, so a timeout longer than
- * the interval delays the next check. The effective interval is then the timeout, rounded up to a multiple of the
- * interval. One thread starts the checks, and each check runs on its own virtual thread.
+ * most {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap. If the timeout is longer
+ * than the interval, replace {@code interval} in this formula with the timeout, rounded up to whole intervals. One
+ * thread starts the checks, and each check runs on its own virtual thread.
  */
 public final class HealthProber implements AutoCloseable {
 
@@ -107,7 +107,7 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Replace even an equal probe. The old one references an outdated proxy, which could not be freed.
+            // Always replace the probe, so that the old proxy that it references can be garbage collected.
             probe = other;
         }
     }

@@ -109,7 +109,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Estimates a host name's heap use. Addresses no longer in use count 1/4, as they have no checks or metrics. */
+    /** Estimates a name's heap use. A former address has no checks or metrics, and counts as 1/4 of an address. */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
@@ -234,8 +234,8 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Computes the new status from an answer. If the lookup failed for one address family, that family keeps its
-     * addresses, even if the other has new ones.
+     * Computes a name's new status from a DNS answer. IPv4 and IPv6 are updated separately: if the lookup failed for
+     * one family, that family keeps its old addresses.
      */
     private NameStatus after(WatchedName entry, Answer answer) {
         NameStatus before = entry.status;

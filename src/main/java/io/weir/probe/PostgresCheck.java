@@ -60,10 +60,7 @@ record PostgresCheck() implements Check {
         return result;
     }
 
-    /**
-     * Returns the type and body of the next message that has one of these types. Other messages are skipped, including
-     * warnings, even though they have the same format as errors.
-     */
+    /** Returns the type and body of the next message that has one of these types. Skips all others, even warnings. */
     private static String receive(SendExpect dialogue, String types) throws IOException {
         while (true) {
             MatchResult header = dialogue.expect(HEADER);

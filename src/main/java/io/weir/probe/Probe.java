@@ -52,7 +52,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** Returns how the check connects: like the traffic of the proxy given to {@link #behind}, if there is one. */
+    /** Returns how the check connects: directly by default, or like client traffic after {@link #behind}. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());

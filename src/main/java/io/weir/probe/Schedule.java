@@ -10,11 +10,12 @@ import java.util.PriorityQueue;
 import java.util.random.RandomGenerator;
 
 /**
- * Computes when periodic tasks are due. A task is due at {@code start + phase + k × interval}, so slow runs cause no
- * drift. The phase is the task's offset within the interval. Phases are spread evenly from a random start, so that
- * tasks and cluster nodes do not all run at once. Jitter can shift each run by a random fraction of the interval. New
- * tasks also run immediately, in the order given, so that a new target or host name gets a result soon. A running task
- * is never due, and missed runs are skipped.
+ * Computes when periodic tasks are due. New tasks run immediately, in the order given, so that a new target or host
+ * name gets a result soon. Later runs are due at fixed intervals, plus optional jitter, so slow runs cause no drift. A
+ * running task is never due, and missed runs are skipped.
+ *
+ * <p>Each task has its own offset within the interval, called its phase. The first phase is random and the others are
+ * spread evenly, so that tasks and cluster nodes do not all run at once.
  *
  * <p>Not thread-safe. Times are nanoseconds of a monotonic clock.
  */
@@ -23,7 +24,7 @@ final class Schedule<K> {
     /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** The start offset between consecutive new tasks, as a fraction of the interval. It spreads tasks evenly. */
+    /** The step from one new task's phase to the next, as a fraction of the interval. It spreads phases evenly. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();

@@ -24,9 +24,9 @@ record StreamCheck() implements Check {
     }
 
     /**
-     * Checks only that the target accepts connections, normally without completing the TCP handshake. If a PROXY header
-     * is configured, the check must complete the handshake to send it. MySQL blocks hosts that often connect without
-     * logging in, so in that case the check also tries a MySQL login.
+     * Checks only that the target accepts connections. The TCP handshake is completed only if a PROXY header must be
+     * sent. A completed connection also tries a MySQL login, because the target may be a MySQL server, which blocks
+     * hosts that often connect without logging in.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param proxy the proxy's name; empty if the proxy was removed
  * @param target the target; empty if none was chosen
  * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
- * @param isPending whether the handshake is unanswered but has not timed out, so that no counter includes it yet
+ * @param isPending whether the handshake is still waiting for an answer. No counter includes such an attempt yet
  */
 public record FailedConnection(
         Instant time,

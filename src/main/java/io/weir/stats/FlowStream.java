@@ -17,15 +17,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the data path's connection events, replaces proxy IDs and target indices with names, and distributes the events
- * to subscribers. The reader sleeps while there are no events. Waking it costs the BPF program twenty times as much as
- * writing an event. So the reader also pauses after each batch, which lets many events share one wakeup.
+ * to subscribers. The reader thread sleeps until the BPF program wakes it. A wakeup costs twenty times as much as
+ * writing an event, so the thread pauses after each batch to let more events accumulate.
  */
 public final class FlowStream implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FlowStream.class);
     private static final long PAUSE_NANOS = 5_000_000L;
 
-    /** The pause after a batch if there is an {@link Observer}, which must get each event quickly. */
+    /** The pause after a batch when flow replication is on. Replication needs each event quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
     /** The reader's longest sleep. It is limited because old BPF programs (during an upgrade) never wake the reader. */
@@ -45,10 +45,10 @@ public final class FlowStream implements AutoCloseable {
     private final Thread thread;
     private volatile boolean closed;
 
-    /** Receives every event, in order, on the reader's thread. Must not block. */
+    /** The callback for flow replication. It receives every event, in order, on the reader's thread. Must not block. */
     public interface Observer {
 
-        /** Handles one event. {@code raw} is the same event as the data path wrote it, with its time and mode. */
+        /** Handles one event. {@code raw} is the event in the data path's original form, with its time and mode. */
         void seen(FlowEvent event, RawEvent raw);
 
         /** Called when a connection sees a FIN or an RST. Only observers get these events; subscribers do not. */
@@ -58,7 +58,7 @@ public final class FlowStream implements AutoCloseable {
     /**
      * @param source the event source, which is closed with the stream
      * @param consumer receives every event on the reader's thread; must not block
-     * @param observer must get each event quickly, so its presence shortens the reader's pause between batches
+     * @param observer the callback for flow replication; if it is present, the reader pauses less between batches
      */
     public FlowStream(
             EventSource source, IndexLookup names, Consumer<FlowEvent> consumer, Optional<Observer> observer) {

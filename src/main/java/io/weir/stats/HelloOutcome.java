@@ -6,9 +6,9 @@ import java.util.Locale;
  * The result of reading a connection's TLS ClientHello for SNI routing. The order matches {@code enum hello_outcome} in
  * the BPF code.
  *
- * <p>After {@link #UNKNOWN_NAME} or {@link #NO_NAME}, the connection goes to a source route or the default target. The
- * same happens after the outcomes from {@link #UNREADABLE} to {@link #INCOMPLETE}. With {@code :when-no-name :reject},
- * that second group of outcomes resets the connection instead.
+ * <p>The outcomes from {@link #UNKNOWN_NAME} to {@link #INCOMPLETE} send the connection to a source route or the
+ * default target. With {@code :when-no-name :reject}, the outcomes from {@link #UNREADABLE} to {@link #INCOMPLETE}
+ * reset the connection instead.
  */
 public enum HelloOutcome {
     /** An SNI route matches the server name. */

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Writes metrics in the Prometheus and OpenMetrics text formats. The Prometheus client library is not used: it makes an
- * object per sample and writes single characters, so it takes five times as long for 1,000 targets' histograms.
+ * Writes metrics in the Prometheus and OpenMetrics text formats. The Prometheus client library is five times slower
+ * for the histograms of 1,000 targets, because it creates an object per sample and writes one character at a time.
  */
 final class MetricsText {
 

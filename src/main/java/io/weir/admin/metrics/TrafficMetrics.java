@@ -152,8 +152,8 @@ final class TrafficMetrics {
     }
 
     /**
-     * Merges two maps into an immutable map, to save memory. The result is kept between scrapes and nearly always has
-     * one entry. A HashMap with one entry would be five times as large.
+     * Merges two maps. The result is kept between scrapes, so it uses {@code Map.copyOf} to save memory: with the usual
+     * single entry, a HashMap would be five times as large.
      */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         Map<S, long[]> union = new HashMap<>(earlier);

@@ -287,8 +287,8 @@ public final class EventStreams implements AutoCloseable {
         }
 
         /**
-         * Moves new route changes to the backlog, and discards the backlog if it is too long. A background thread also
-         * calls this method, because the thread that serves a stalled client is blocked in a socket write.
+         * Moves new route changes to the backlog, and discards the backlog if it is too long. If the client stops
+         * reading, its thread blocks and cannot call this method, so a background thread calls it too.
          */
         synchronized void collect() {
             for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {

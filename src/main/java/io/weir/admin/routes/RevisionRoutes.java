@@ -24,8 +24,8 @@ public record RevisionRoutes(ManagedNode node) {
     private static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. A revision that
-     *     lost a conflict after a network partition is {@code lost}, or {@code aside} once the conflict is settled
+     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} (discarded after a network
+     *     partition), or {@code aside} (discarded, but an operator acknowledged the loss or the same text was kept)
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -164,7 +164,7 @@ public record RevisionRoutes(ManagedNode node) {
      * use an invitation to obtain the cluster's keys.
      */
     private InvitationView invite() {
-        of(node); // throws if :revisions is off: without it, the API must not reveal the cluster's keys
+        of(node); // throws unless :revisions is on; only that setting lets the API reveal the cluster's keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

@@ -77,7 +77,7 @@ final class Authenticator {
                 .orElseThrow(() -> unauthorized(
                         Reason.NO_KEY, caller, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
-                // If a local caller sent too many wrong keys, only slow it down, so the operator is not locked out.
+                // Too many wrong keys lock a caller out. A local caller may be the operator, so it is only slowed down.
                 .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
                 .orElseThrow(() -> {
                     refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());

@@ -16,9 +16,9 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Limits how many different wrong API keys one IP address can try. Beyond the limit, the address is locked out for a
- * while. Even valid keys are then rejected, or the caller could still detect a correct guess. Other addresses are not
- * affected. Repeating the same wrong key counts once, so that a program with an outdated key does not lock out others
- * at its address. IPv6 callers are grouped by /64.
+ * while. The lockout also rejects valid keys, because accepting one would reveal a correct guess. Other addresses are
+ * not affected. Repeating the same wrong key counts once, so that a program with an outdated key does not lock out
+ * others at its address. IPv6 callers are grouped by /64.
  */
 final class KeyGuesses {
 

@@ -33,7 +33,7 @@ public final class ClusterViews {
      * @param insecure whether the node runs without keys on an address that other hosts can reach
      * @param keys the number of keys in the keyring
      * @param behind the data that this node still needs from peers to be ready; null after the first complete sync
-     * @param trouble why the node could not join, or which seeds do not answer if it has no peers; otherwise null
+     * @param trouble why this node has no peers: a failed join, or seeds that do not answer; null if there is no error
      * @param facts counters for the exchange of health, circuit and drain states
      * @param sync the state of connection replication
      * @param refused refused peer connections and frames, by reason

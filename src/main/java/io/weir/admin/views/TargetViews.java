@@ -53,7 +53,7 @@ public final class TargetViews {
      * @param checkedBy the ids of the nodes that check the target instead of this node
      * @param checkedByNames the display names of those nodes
      * @param reason a text that explains the effective weight; programs should use {@code reasonKind} and {@code cause}
-     * @param cause why the target is excluded, or null. Also set for a target that is used because all are down
+     * @param cause why the target is excluded, or null. If all targets are down and still used, why this one is down
      * @param openConnections the connections that count against the target's limit; null without a limit
      */
     public record TargetHealthView(

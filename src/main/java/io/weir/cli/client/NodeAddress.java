@@ -82,8 +82,8 @@ public record NodeAddress(
      * still be able to reach the running node.
      *
      * @param isExplicit whether the user also gave a URL
-     * @throws CommandFailure if the file is missing, no URL was given, and no node was started with the file. This
-     *     keeps a mistyped path from selecting another node
+     * @throws CommandFailure if the path looks mistyped: the file is missing, no URL was given, and no node was started
+     *     with the file. Continuing could send the command to the wrong node
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
@@ -159,7 +159,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // omit the cause, whose path may be a misplaced secret key
+        } catch (NoSuchFileException missing) { // omit the cause: the user may have given the key as the file name
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(
@@ -169,7 +169,7 @@ public record NodeAddress(
         }
     }
 
-    /** Extracts an API key from a text. The text is secret, so errors name only its origin, {@code what}. */
+    /** Parses an API key. Errors never quote the secret text; {@code what} tells the user where it came from. */
     private static String key(byte[] text, String what) {
         String key = KeyFile.text(text);
         refuseIf(!key.matches("[\\x21-\\x7e]+"), what + " holds no key: a key is one line without blanks");

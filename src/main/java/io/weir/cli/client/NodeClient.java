@@ -341,7 +341,7 @@ public final class NodeClient {
                 return json;
             }
         } catch (IOException notJson) {
-            // Reported by the "without JSON" error that follows.
+            // Fall through to the error below.
         }
         throw notWeir("HTTP " + response.status() + " without JSON");
     }

@@ -72,7 +72,7 @@ final class BgpOptions {
         return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
     }
 
-    /** Returns a joining node's --source-address values. {@code ofPeer} is the inviting node's configuration. */
+    /** Adds prefix lengths to this node's source addresses, using the inviting node's configuration {@code ofPeer}. */
     static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
         Settings peer = ofPeer.contains(":source-networks")
                 ? ConfigFile.parse(ofPeer, "the inviting node's file").settings()

@@ -56,8 +56,8 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // The package's postinst script greps this output for "no proxy", so keep those words. The script then does
-            // not start the service, because that would stop the traffic that the attached data path still forwards.
+            // Keep the words "no proxy" in ConfigurationSummary's text. The package's postinst script greps for them,
+            // to avoid replacing a running data path's proxies with an empty configuration.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

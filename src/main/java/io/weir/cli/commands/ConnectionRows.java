@@ -45,7 +45,7 @@ final class ConnectionRows {
         boolean wanted = true;
         while (wanted && nextPage.isPresent()) {
             NodeClient.Pending page = nextPage.get();
-            // Request the next page before parsing this one. If there is a next page, this one has PAGE_SIZE rows.
+            // This page's rows are not counted yet, but every page except the last has PAGE_SIZE rows.
             long left = limit - printer.printed() - PAGE_SIZE;
             nextPage = page.peek("next")
                     .filter(_ -> left > 0)

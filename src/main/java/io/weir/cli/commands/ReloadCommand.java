@@ -46,9 +46,9 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, and falls back to SIGHUP, which needs no credentials. The fallback is needed
-     * because the CLI reads its API key and certificate from the edited configuration file. The API call fails if they
-     * are missing, or if the node has not loaded them yet. SIGHUP makes the node load the file or report its errors.
+     * Reloads through the admin API, or else with SIGHUP, which needs no credentials. The CLI reads its API key and
+     * certificate from the edited configuration file. The edit may have removed them, or replaced them with ones that
+     * the node does not know yet. SIGHUP still makes the node load the file or report its errors.
      */
     private List<Change> reload() {
         try {

@@ -291,8 +291,8 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Builds this host's setup when it joins a cluster. {@code options} are the inviting node's {@code weir setup}
-     * options. Returns empty for a third VRRP node, because setup can configure keepalived for only two nodes.
+     * Builds the setup for a host that joins a cluster, from the {@code weir setup} options that the inviting node
+     * sent. Returns empty for a third VRRP node, because Weir can generate keepalived's configuration only for two.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();

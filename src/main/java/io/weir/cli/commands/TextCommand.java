@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 abstract class TextCommand extends NodeCommand {
 
     /**
-     * The start of the comment that records the revision ID in a downloaded configuration. When the edited text is
-     * applied, the node uses the ID to detect whether someone else has changed the configuration since the download.
+     * A downloaded configuration ends with this comment, followed by its revision ID. When the file is applied again,
+     * the ID tells the node whether someone else has changed the configuration in the meantime.
      */
     private static final String MARK = ";; made from weir revision ";
 
@@ -50,8 +50,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's text with its allow and deny lists, for a backup. Replaces control characters between EDN
-     * tokens with spaces. The CLI would print them as Unicode escapes, which are invalid in EDN outside of strings.
+     * Returns a revision's text with its allow and deny lists, for a backup. Control characters between EDN tokens
+     * become spaces. Otherwise the CLI would escape them on output, and the backup would not be valid EDN.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

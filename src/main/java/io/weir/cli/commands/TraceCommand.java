@@ -155,9 +155,9 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return leaves the IP addresses unchanged, so print the packet's target instead. Do not do this
-        // for an ICMP error, which may be going to the client. Do not do it for a packet that Weir has fragmented
-        // either: that packet looks unchanged only because Weir translates the fragments, not the original.
+        // With direct server return the addresses do not change, so print the chosen target instead. Skip two kinds of
+        // packet that also look unchanged: an ICMP error, which may be going to the client, and a packet that Weir has
+        // fragmented, because only its fragments are translated.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.reason().equals(Optional.of("fragmented"))

@@ -27,8 +27,8 @@ final class UsageProblem {
     }
 
     /**
-     * @param otherErrors the other errors in the command line. If {@code exception} reports a missing argument, an
-     *     unknown option among these errors takes precedence over it
+     * @param otherErrors the other errors in the command line. If an argument is missing and an option is unknown, the
+     *     unknown option is reported
      */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         return switch (exception) {

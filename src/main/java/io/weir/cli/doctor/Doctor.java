@@ -130,7 +130,7 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        // Skip the key file checks if this user cannot read a key file, because Weir's service user may be able to.
+        // Weir's service user may read key files that this user cannot. Skip the key file checks in that case.
         boolean hidesKeys = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));

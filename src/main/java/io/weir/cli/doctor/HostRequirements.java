@@ -62,7 +62,7 @@ public final class HostRequirements {
         return findings;
     }
 
-    /** Returns the problems that would keep Weir from starting on this host, for any user and working directory. */
+    /** Returns the problems that would keep Weir from starting on this host, no matter who starts it or from where. */
     public static List<String> startupErrors(Desired desired) {
         List<String> errors = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = desired.proxies().stream()

@@ -129,7 +129,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** The BPF map stores a port range as several blocks. Rejoins each range, under the key of its first block. */
+    /** Rebuilds the port ranges, which the BPF map splits into blocks. Each range gets the key of its first block. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();
@@ -177,7 +177,7 @@ public final class PinnedStatus {
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
-        shares.putAll(ofFamily); // overwrite rather than add, as a target can serve both IPv4 and IPv6 clients
+        shares.putAll(ofFamily); // do not add: a target in both the IPv4 and the IPv6 table could exceed 100%
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {

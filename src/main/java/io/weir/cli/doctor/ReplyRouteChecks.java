@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks that replies to the BGP-announced source NAT prefixes arrive on the interface that leads to the targets. */
+/** Checks that BGP announces source NAT prefixes only to routers on the interface that leads to the targets. */
 record ReplyRouteChecks(Desired desired, Network network) {
 
     List<Finding> examine() {

@@ -126,16 +126,16 @@ final class RouteChecks {
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // A reply that bypasses this host is an error, or only a warning if the bypass may be intended. For example,
-        // the service may have no clients behind routers, or ECMP may have routed the reply through a peer node.
+        // Only warn if the replies may bypass this host by design. For example, the service may have no clients behind
+        // routers, or ECMP may route replies through a peer node.
         boolean mayBeIntended = othersComeBack || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
     /**
-     * Whether the backend's reply returned through this host. A reply counts if it arrived on the interface that leads
-     * to the backend. Otherwise it counts only if it did not arrive on a client-facing interface. A reply that arrives
-     * from the clients' side has already bypassed NAT.
+     * Whether the backend's reply returned through this host, given the interfaces on which it was seen. A reply on a
+     * client-facing interface has bypassed NAT and does not count, unless it was also seen on the interface that leads
+     * to the backend.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         return arrivedOn.contains(trial.via())

@@ -88,7 +88,7 @@ public final class ServiceChecks {
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 
-    /** The files that a node writes: the access log, the DNS cache, and keepalived's FIFO if the filter accepts it. */
+    /** The files that a node writes. Includes keepalived's notify FIFO only if {@code fifoFilter} accepts it. */
     static Stream<Path> writtenFiles(ControlPlane control, Predicate<Path> fifoFilter) {
         Optional<Path> log =
                 Optional.of(control.accessLog()).filter(AccessLog::enabled).map(AccessLog::path);

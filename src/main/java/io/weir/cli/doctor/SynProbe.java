@@ -37,8 +37,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. If this host's NAT has
-     * changed the probe's source address, the reply does not count, because it did not use the route to the client.
+     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. A reply to a probe that
+     * this host has source-NATed does not count, because it does not test the backend's route to the client.
      */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)

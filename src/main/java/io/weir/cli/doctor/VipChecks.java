@@ -59,7 +59,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                if (fifo().isEmpty()) { // with keepalived's notify FIFO, systemd-networkd is checked later instead
+                if (fifo().isEmpty()) { // otherwise the keepalived checks include this systemd-networkd check
                     NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);
                 }
@@ -276,7 +276,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                                 + ", and remove it from the network configuration"));
     }
 
-    /** Checks that the firewall accepts each VRRP instance's adverts, in the address family of its first VIP. */
+    /** Checks that the firewall accepts VRRP adverts. An instance sends them in the IP version of its first VIP. */
     private static Stream<Finding> adverts(KeepalivedFile file) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return file.interfaces().entrySet().stream()

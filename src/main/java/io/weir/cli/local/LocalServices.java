@@ -192,9 +192,8 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Adds the error "configuration too large for the data path" ({@code shortage}), unless there are other errors. The
-     * other errors take precedence because a starting node would report them first, and because they can be more
-     * precise. For example, the error for too many SNI routes has a line number.
+     * Marks the configuration as too large for the data path, with {@code shortage} as the error message. If it already
+     * has errors, returns it unchanged: a starting node would report those first, and they may have line numbers.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
@@ -290,7 +289,7 @@ public final class LocalServices implements CommandServices {
                             Thread.ofPlatform().name("weir-warm-up").daemon()::start)
                     : CompletableFuture.completedFuture(null);
             Node node = started(request);
-            classes.exceptionally(_ -> null).join(); // a class loading error will recur when the admin server starts
+            classes.exceptionally(_ -> null).join(); // ignore errors: starting the admin server will raise them again
             if (!listWarnings.isEmpty()) {
                 node.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
             }

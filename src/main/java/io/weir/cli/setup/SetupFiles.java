@@ -62,7 +62,7 @@ public final class SetupFiles {
         this(etc, setup.configuration(), Optional.of(setup), Optional.empty(), serviceGroup);
     }
 
-    /** Prepares the files for joining a cluster. If {@code setup} is empty, omits those for keepalived and BIRD. */
+    /** Prepares the files for joining a cluster. Without {@code setup}, there is no keepalived or BIRD file. */
     public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
         this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }
@@ -173,8 +173,8 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // Skip the host checks if this host joins a cluster. A joining host runs the cluster's current configuration,
-        // which may differ from the file that is checked here.
+        // Keys are present if this host joins a cluster. It will run the cluster's configuration, which may differ from
+        // this file, so the host checks are skipped.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }

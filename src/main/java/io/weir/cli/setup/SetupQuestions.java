@@ -175,8 +175,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Whether to prompt for this value after an error. This is true for every value that the user entered at a prompt.
-     * It is also true for the interface, if no option set it and the user has answered at least one prompt.
+     * Whether the user may correct this value after an error. Any earlier answer may be corrected. So may an
+     * automatically chosen network interface, but only if the user has already answered a prompt.
      */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());

@@ -39,7 +39,7 @@ public final class Switchover {
         this.network = services.network();
     }
 
-    /** @throws CommandFailure if the file is unreadable, or the original load balancer would reject it */
+    /** @throws CommandFailure if the file is unreadable, or is not a valid configuration of the old load balancer */
     public static Import read(CommandServices services, Path file, Optional<Dialect> dialect) {
         try {
             return Import.of(file, dialect, host(services));
@@ -76,9 +76,8 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's static addresses. They must not become VIPs, because the {@code weir-vips} script would then
-     * add them on the peer too. The list omits keepalived's VIPs and this node's cluster address, which the script
-     * never adds.
+     * Returns this host's addresses that are unsafe as VIPs, because the {@code weir-vips} script would add them on the
+     * peer too. These are all addresses except keepalived's VIPs and this node's cluster address.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());

@@ -22,7 +22,7 @@ final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** Lists this node's target state of these kinds. Skips drains and open circuits that the cluster already has. */
+    /** Lists the decisions of the given kinds, except drains and open circuit breakers that the store already has. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -61,8 +61,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuit breakers and health overrides to updates for peers. Each update gets
-     * the oldest possible timestamp. The newest update wins, so a cancellation made on any peer overrides it.
+     * Converts the operator's drains, open circuit breakers and health overrides to facts for peers. The newest fact
+     * wins, so these get the oldest possible timestamp: they must not undo a cancellation made on a peer.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

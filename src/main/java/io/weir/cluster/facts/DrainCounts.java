@@ -31,7 +31,7 @@ final class DrainCounts {
 
     private final Map<ProxyTarget, Counts> targets = new TreeMap<>();
 
-    /** Starts or stops keeping a target's connection counts as its drain state changes. A new drain resets them. */
+    /** Starts a target's connection counts afresh when a new drain begins, and discards them when the drain ends. */
     void follow(ProxyTarget target, Drain drain) {
         if (!drain.isDrained()) {
             targets.remove(target);

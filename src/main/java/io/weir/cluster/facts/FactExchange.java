@@ -77,7 +77,7 @@ public final class FactExchange {
      * decisions of peers override it. Call this method before any other. The engine receives the restored state when
      * {@link #configured} is first called.
      *
-     * @param draining the peers from which running drains still needed connection counts at the time of the restart
+     * @param draining the peers that took part in drains before the restart; the drains wait for them to rejoin
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -147,9 +147,9 @@ public final class FactExchange {
     }
 
     /**
-     * Sends an operator's decision about a target to all nodes, where it overrides the current state and health checks.
+     * Sends an operator's decision about a target to all nodes. The decision overrides their state and health checks.
      *
-     * @return false if this kind of state is not shared, or if the store has no space for an unconfigured target
+     * @return false if this kind of state is not shared, or if the target is not configured here and the store is full
      */
     public boolean broadcast(Decision decision, ClockReading clock) {
         FactKey key = new FactKey(decision.target(), decision.kind());
@@ -179,9 +179,8 @@ public final class FactExchange {
     }
 
     /**
-     * Sets which kinds of target state (health, circuits, drains) are shared. Disabling a kind makes this node ignore
-     * the peers' state of that kind. Enabling a kind makes this node send its own state, and apply the state of the
-     * peers.
+     * Sets which kinds of target state (health, circuits, drains) are shared. If a kind is shared, this node sends its
+     * own state and applies the peers' state. Otherwise it ignores the peers' state.
      *
      * @param own supplies this node's target state; called after sharing has started, so that no change is missed
      */
@@ -271,8 +270,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Resend this node's failed health checks. Peers ignored them until they learned that this node had turned
-            // health sharing back on.
+            // Health sharing was turned back on, and all peers now know it. Resend this node's failed health checks,
+            // because a peer ignores them while it believes that sharing is off here.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }

@@ -30,7 +30,7 @@ sealed interface FactFrame {
     }
 
     /**
-     * A fact (one target's shared state) and its age. The age lets the fact expire once no node has the target.
+     * A fact about a target, and its age. The fact expires some time after the last node has removed the target.
      *
      * @param ageMs the time since any node was last known to have the target configured; 0 if the sender has it now
      */
@@ -42,8 +42,8 @@ sealed interface FactFrame {
      * @param buckets one hash for each bucket of the sender's facts
      * @param kinds the kinds of facts that the sender shares
      * @param checks a hash of the sender's health check configuration, or 0 if the sender runs all checks itself
-     * @param unconfirmed the keys of facts about targets that the sender does not have configured. If the receiver has
-     *     one of these targets, it sends the fact back with age 0, which keeps the fact from expiring on the sender
+     * @param unconfirmed the facts that will expire on the sender, because it does not have their targets configured.
+     *     If the receiver has such a target configured, it renews the fact by sending it back with age 0
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -58,13 +58,13 @@ sealed interface FactFrame {
         }
     }
 
-    /** Requests the entries of some hash buckets. The mask has one bit for each bucket. */
+    /** Requests the facts in some buckets. {@code buckets} is a mask with one bit for each bucket. */
     record Wanted(long buckets) implements FactFrame {}
 
     /**
      * Ends the response to a {@link Digest}.
      *
-     * @param checks the hash from {@link Digest#checks}, so the requester can tell which configuration the peer saw
+     * @param checks echoes {@link Digest#checks}. It tells the requester whether the answered digest is out of date
      */
     record Done(long checks) implements FactFrame {}
 

@@ -3,7 +3,7 @@ package io.weir.cluster.facts;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.SharedFact;
 
-/** Identifies one kind of shared state, such as health, of one target. The cluster has one value for each key. */
+/** The key of a value that the cluster shares: a target, and the kind of value, such as its health. */
 public record FactKey(ProxyTarget target, SharedFact.Kind kind) implements Comparable<FactKey> {
 
     @Override

@@ -26,6 +26,6 @@ public interface FactListener {
     /** Reports that the cluster no longer shares these kinds of target state. The listener should forget them. */
     void unshared(Set<Kind> kinds);
 
-    /** Reports the targets that peers health-check instead of this node, and which peers. Replaces the last report. */
+    /** Reports which peers health-check each target in place of this node. Replaces the previous report. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

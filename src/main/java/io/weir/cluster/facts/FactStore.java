@@ -19,8 +19,8 @@ import java.util.function.Predicate;
  * while its target is configured on this node. Other facts are kept for a while, because a peer may have a newer or
  * older configuration.
  *
- * <p>A fact's age is the time since any node was last known to have its target configured. Nodes stop sending a fact at
- * the age {@link #staleMs}, and delete it at twice that age. The gap keeps a peer from resending a deleted fact.
+ * <p>A fact starts to age when no node is known to have the target configured. At the age {@link #staleMs}, nodes stop
+ * sending the fact. They delete it only at twice that age, so that no peer is still sending it by then.
  */
 final class FactStore {
 
@@ -78,7 +78,7 @@ final class FactStore {
         return configured.contains(target);
     }
 
-    /** Merges a fact into the store. {@code ageMs} is the time since any node last had its target configured. */
+    /** Merges a fact into the store. {@code ageMs} is the fact's age, as defined in the class comment. */
     Outcome put(FactKey key, SharedFact fact, long ageMs, long now) {
         Entry entry = entries.get(key);
         boolean here = isConfigured(key.target());
@@ -140,7 +140,7 @@ final class FactStore {
         }
     }
 
-    /** Returns the facts that will expire unless a peer confirms them. Their targets are not configured here. */
+    /** Returns the facts that will expire unless a peer confirms that their targets are still configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.entrySet().stream()
                 .filter(entry -> age(entry.getKey(), entry.getValue(), now) >= CONFIRM_AFTER * interval)

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
  */
 final class FactWriter {
 
-    /** The default frame version. Version 2 added a hash of the health check, and health set by an operator. */
+    /** The version of all frames that do not need {@link #EXTENDED_VERSION}. */
     static final int BASE_VERSION = 2;
 
     /**
@@ -116,7 +116,7 @@ final class FactWriter {
         return head(type, 2 + Long.BYTES).out.putLong(value).array();
     }
 
-    /** Hashes the encoded form of an entry, so that all nodes compute the same hash. */
+    /** Hashes a fact and its key in their wire format, so that all nodes compute the same hash. */
     static long fingerprint(FactKey key, SharedFact fact) {
         FactWriter writer = new FactWriter(MAX_MEMBER_BYTES);
         writer.key(key);

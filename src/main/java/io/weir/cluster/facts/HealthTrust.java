@@ -46,14 +46,14 @@ final class HealthTrust {
         this.listener = listener;
     }
 
-    /** Sets the health checks of all targets. Returns whether the hash of the health check configuration changed. */
+    /** Sets the health checks of all targets. Returns whether {@link #fingerprint} changed. */
     boolean setChecks(Map<ProxyTarget, HealthCheck> checks) {
         boolean changed = assignment.setChecks(checks);
         reassign();
         return changed;
     }
 
-    /** Sets how many nodes check each target. Returns whether the hash of the health check configuration changed. */
+    /** Sets how many nodes check each target. Returns whether {@link #fingerprint} changed. */
     boolean setCheckers(OptionalInt checkers) {
         boolean changed = assignment.setCheckers(checkers);
         reassign();
@@ -84,7 +84,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops sharing health. Drops the peers' forced health states, and rechecks each target with a health report. */
+    /** Stops sharing health. Clears the health overrides set on peers, and rechecks every target that has a report. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -114,7 +114,7 @@ final class HealthTrust {
         }
     }
 
-    /** Whether a decision may be sent to peers. A check result is withheld if other nodes check that target. */
+    /** Whether a decision may be sent to peers. A check result may not, if its target is assigned to other nodes. */
     boolean mayShare(Decision decision) {
         return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
     }
@@ -137,7 +137,7 @@ final class HealthTrust {
                 .orElse(0L);
     }
 
-    /** Whether a health report is trusted. A trusted report is replaced only when a check sees the health change. */
+    /** Whether a health report comes from an operator, or from a live node that still keeps the report up to date. */
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
         return fact.byHand()
                 || peers.isUp(fact.node())
@@ -146,8 +146,8 @@ final class HealthTrust {
     }
 
     /**
-     * Handles changed health reports. If a peer reports a target as failed, this node discards its own earlier
-     * "healthy" result. The peer's report then stands until a new local check passes. The engine requests that check.
+     * Handles changed health reports. If a peer reports a target as failed, this node discards its own "healthy"
+     * result, so that only a new check can overrule the peer. The engine requests the new check.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

@@ -54,7 +54,7 @@ final class LocalDecisions {
     }
 
     /**
-     * Converts a decision about a target to the form that is sent to peers. Returns empty if it changes nothing.
+     * Converts a decision about a target to a fact for the peers. Returns empty if it changes nothing.
      *
      * @param current the target's current state in the cluster
      * @param reportsHealthy whether to send a successful check result if the cluster has no report on the target yet
@@ -92,8 +92,8 @@ final class LocalDecisions {
     /**
      * Whether to send a check result to peers. A failure is sent unless this node has already reported the same error.
      *
-     * <p>A success is sent only to cancel a failure report. Either the report must no longer be trusted, or this node's
-     * previous check must have failed. So the first check of a newly started node cannot overrule a live peer.
+     * <p>A success is sent only to cancel a failure report. To cancel a trusted report, this node's previous check must
+     * have failed too. This keeps a newly started node from overruling a live peer with its first check.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,
@@ -113,8 +113,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Creates the cluster's first "healthy" report for a target. Another node's check of that target may have failed at
-     * the same moment. The report is therefore marked as tentative, which lets that node override it.
+     * Creates the cluster's first "healthy" report for a target. The report is tentative ({@code upheld} is false), so
+     * that a peer whose check failed at the same moment can override it.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);
@@ -143,13 +143,13 @@ final class LocalDecisions {
         return ownChecks.values().stream();
     }
 
-    /** Converts an operator's health override to an update for peers, timestamped later than {@code current}. */
+    /** Converts an operator's health override to a fact for the peers, timestamped later than {@code current}. */
     SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
-    /** Converts a decision about a target to an update for peers, timestamped later than {@code current}. */
+    /** Converts a decision about a target to a fact for the peers, timestamped later than {@code current}. */
     SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         HybridTime at = clock.after(current.map(SharedFact::at));
@@ -169,7 +169,7 @@ final class LocalDecisions {
         };
     }
 
-    /** Converts an operator's command to an update for peers. A health status set this way overrides all checks. */
+    /** Like {@link #stamp}, but for an operator's command. Marks a health status as set by hand. */
     SharedFact stampManual(Decision decision, Optional<SharedFact> current, long wall) {
         SharedFact fact = stamp(decision, current, wall);
         return fact instanceof Health health && health.upheld() ? health.saidByHand() : fact;
@@ -184,8 +184,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Discards this node's successful check results for targets that a peer reports as failed. Only a new check may
-     * then overrule the peer's report. Returns the targets whose result was discarded.
+     * Discards this node's successful check results for targets that a peer reports as failed, so that an old result
+     * cannot overrule the peer. Returns the targets whose result was discarded.
      */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> doubted = new HashSet<>(unhealthy);
@@ -195,7 +195,7 @@ final class LocalDecisions {
         return doubted;
     }
 
-    /** Returns this node's failed check results that contradict a tentative "healthy" report from a peer. */
+    /** Returns this node's failed checks of targets that a peer reports as healthy, but only tentatively. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -43,7 +43,7 @@ final class ClusterKey {
     /**
      * Derives the key for one direction of one session (RFC 5869).
      *
-     * @param more additional secret input, such as that of a key exchange; may be empty
+     * @param more an additional secret, such as the result of a key exchange; may be empty
      */
     SecretKey derive(byte[] more, byte[] salt, byte[] purpose) {
         try {

@@ -39,8 +39,8 @@ final class DialedConnection implements AutoCloseable {
     }
 
     /**
-     * Flushes the written frames. If any frames were written since the last keepalive request, also sends a new one,
-     * provided that the last request has been answered and is at least {@code everyMillis} old.
+     * Flushes the written frames, and adds a keepalive request if one is due. A request is due when the previous one
+     * has been answered, is at least {@code everyMillis} old, and was followed by data.
      */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();

@@ -19,13 +19,13 @@ import java.util.function.UnaryOperator;
  * caller    {@link Identity}                                         encrypted, like all later frames
  * </pre>
  *
- * <p>Each direction has its own key, derived by HKDF from the shared key and the secret of the key exchange, with the
- * hash of all unencrypted messages as salt. A valid frame therefore proves that its sender has the shared key and
- * saw the same handshake. A session cannot be replayed or reflected, and nobody can force another key or an older
+ * <p>Each direction has its own session key. HKDF derives it from the cluster key and the secret of the key exchange,
+ * salted with the hash of all unencrypted messages. A valid frame therefore proves that its sender has the cluster key
+ * and saw the same handshake. A session cannot be replayed or reflected, and nobody can force another key or an older
  * version.
  *
- * <p>With version 1 there is no key exchange and no forward secrecy: with the shared key, recorded sessions can be
- * decrypted. Without any key, there is no encryption either.
+ * <p>Protocol version 1 has no key exchange, so anyone who obtains the cluster key can decrypt recorded sessions. If
+ * the cluster has no key, nothing is encrypted.
  */
 record Handshake(
         Identity self,

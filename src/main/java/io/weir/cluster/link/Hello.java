@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The first message of the node that opens a connection. It is unencrypted and contains {@code WEIR}, the number 1 (1
- * byte), the link kind (1), the number of keys (1), a nonce (32), and the key ids (8 each) in order of preference.
- * Without keys, the connection is not encrypted.
+ * The first message on a connection, sent unencrypted by the node that connects. Its fields are {@code WEIR} (4 bytes),
+ * the constant 1 (1 byte), the link kind (1 byte), the number of keys (1 byte), a nonce (32 bytes), and the key ids in
+ * order of preference (8 bytes each). Without keys, the rest of the connection is unencrypted too.
  *
- * <p>Nodes of protocol version 1 reject any other format, but do not interpret the nonce. So a newer node announces its
- * version inside the nonce, whose last bytes are the text {@code version} and the version number (1 byte). The other
- * node answers with the newest version that both nodes support.
+ * <p>The protocol version is hidden in the nonce, because nodes of version 1 reject any change to the format. The nonce
+ * ends with the text {@code version} and the version number (1 byte). The other node answers with the newest version
+ * that both nodes support.
  */
 record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 

@@ -17,14 +17,14 @@ import java.util.regex.Pattern;
 
 /**
  * A node's identity, sent encrypted when two nodes connect. Later versions may append fields, so trailing bytes are
- * ignored. The boolean fields are sent as bits of two capability bytes, which older versions may omit. The second of
- * these bytes comes after the other fields.
+ * ignored. The boolean fields are sent as bits of two capability bytes, which older versions may omit. Bit numbers
+ * refer to the first byte, unless stated otherwise. See {@link #bytes} for the order on the wire.
  *
  * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
  * @param holdsSplices whether the node can read TCP-spliced flows, whose sequence numbers are translated (bit 0)
- * @param hostName the display name of a node with a generated id. It follows the capability byte if bit 1 is set. A
- *     name that is unsafe for a log or a terminal is dropped
+ * @param hostName the display name of a node with a generated id (present if bit 1 is set). A name that is unsafe for a
+ *     log or a terminal is dropped
  * @param holdsSources whether the node can read flows with source NAT (bit 2)
  * @param holdsDirect whether the node can read flows with direct server return (bit 3)
  * @param standing the node's readiness at the time of the handshake
@@ -47,13 +47,12 @@ public record Identity(
         boolean holdsCrossFamily) {
 
     /**
-     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. On the wire, the
-     * lists {@code owners} and {@code incomplete} follow the host name if capability bit 5 is set. Each list starts
-     * with its length (1 byte).
+     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. The two lists
+     * identify peers by the hashes of their names, and are sent only if capability bit 5 is set.
      *
      * @param isOut whether the node is unable to take a VIP (bit 4)
-     * @param owners the name hashes of the peers whose connections are replicated on the node
-     * @param incomplete the name hashes of the live peers whose connections are not yet fully replicated on the node
+     * @param owners the peers whose connections are replicated on the node
+     * @param incomplete the live peers whose connections are not yet fully replicated on the node
      */
     public record Standing(boolean isOut, List<Integer> owners, List<Integer> incomplete) {
 
@@ -102,7 +101,7 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true, true);
     }
 
-    /** Whether the node supports {@link LinkKind#CONFIG} links. They share a capability bit with persistence. */
+    /** Whether the node supports {@link LinkKind#CONFIG} links. One capability bit covers these and persistence. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

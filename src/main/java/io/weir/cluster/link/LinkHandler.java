@@ -28,8 +28,8 @@ public interface LinkHandler {
     enum Answer {
         WANTED,
         /**
-         * A known member answered at an address that it does not advertise, such as a VIP. The connection is closed,
-         * because members are contacted only at their advertised addresses. This does not count as a refusal.
+         * A known member answered at an address that it does not advertise, such as a VIP. Members are contacted only
+         * at their advertised addresses, so the connection is closed. No error is counted.
          */
         MEMBER_ELSEWHERE,
         /** This node dialed one member's address, but a different node answered. */

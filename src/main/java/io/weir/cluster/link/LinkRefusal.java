@@ -2,7 +2,7 @@ package io.weir.cluster.link;
 
 import java.util.Locale;
 
-/** Why a cluster connection from or to another node, or a frame on it, was refused. */
+/** Why this node refused a cluster connection or one of its frames. */
 public enum LinkRefusal {
     /** The caller has none of our keys, or only one of the two nodes uses encryption. */
     NO_KEY("has none of our keys"),

@@ -6,8 +6,8 @@ import java.util.SequencedSet;
 import java.util.UUID;
 
 /**
- * Remembers the nonces of recent handshakes, so that a replayed handshake is reported as a replay and not as a wrong
- * key. Security does not rely on this class: a replay fails anyway, as session keys depend on a fresh receiver nonce.
+ * Remembers the nonces of recent handshakes, so that a replay is reported as a replay and not as a wrong key. This is
+ * only for diagnosis. A replay fails anyway, because the receiver mixes a fresh nonce into the session keys.
  */
 final class RecentNonces {
 

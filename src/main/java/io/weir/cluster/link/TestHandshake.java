@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * Tests connectivity by performing a handshake with a node. This class completes the handshake, because a node with
- * protocol version 1 counts an aborted handshake as an error. No data follows, so this host does not join the cluster.
+ * Tests connectivity to a node with a handshake, without joining the cluster. The handshake runs to its end, because a
+ * node with protocol version 1 counts an aborted handshake as an error.
  */
 public final class TestHandshake {
 
@@ -65,7 +65,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // The tested node connects back to the address in our identity. Put the node's own address there, not ours.
+        // Claim the tested node's address as ours, so that the node does not try to connect back to this host.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

@@ -62,7 +62,7 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text, as when this revision confirms or rolls back a change. */
+    /** Whether an earlier revision has the same text. Confirmations and rollbacks are such repeats. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
@@ -93,8 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node recreates its initial revision from the same file. If the first copy of that revision was
-        // discarded, and an operator has acknowledged the loss, do not report the second copy as lost.
+        // A reinstalled node creates its initial revision again, with a new id. Compare initial revisions by text, so
+        // that an operator need not acknowledge the same loss twice.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -114,26 +114,23 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a node's initial revision matches a revision in {@code chain} when the embedded allow and deny lists are
-     * ignored. They are ignored because a reinstalled node may embed newer lists, and older Weir versions embed none.
-     * Always false if {@code chain} has just one revision, and both that revision and {@code first} embed lists.
+     * Whether an initial revision equals a revision in {@code chain}, apart from the embedded access lists. The lists
+     * are ignored because a reinstalled node may embed newer ones, and older Weir versions embed none.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
+                // Exception: the lists do matter if the chain has only one revision and both sides embed lists.
                 .filter(won -> chain.size() > 1 || !first.isFirstWithLists() || !won.isFirstWithLists())
                 .anyMatch(won -> first.withoutLists().equals(won.withoutLists()));
     }
 
     /**
-     * Whether a revision may be an ancestor of {@code chain}, the branch of the history that all nodes run. Parent
-     * links cannot always show this, because revisions may have been damaged or pruned while a node was offline. So any
-     * revision whose number is lower than all numbers in the branch counts as an ancestor.
-     *
-     * <p>Once the branch is long enough to be pruned, the revision must also be no newer than the branch's oldest
-     * revision. An initial revision (one without a parent) need not meet this second condition.
+     * Whether a revision may be an ancestor of {@code chain}, the branch that all nodes run. This is a guess from the
+     * revision numbers. The parent links can have gaps, if revisions were damaged or pruned while a node was offline.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
+        // A change made after the oldest revision of a pruned chain is no ancestor, even if its number is lower.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();

@@ -155,8 +155,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. If no operator confirmed the newest revision in time, it is left out of
-     * the list. This method then also tries to add a new revision that restores the previous configuration.
+     * Lists the revisions to try, newest first. If no operator confirmed the newest revision in time, first adds a
+     * revision that rolls it back. If the rollback cannot be added, the list omits the unconfirmed revision.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

@@ -44,8 +44,8 @@ public record Revision(Header header, String stored) {
      *
      * @param parent the id of the preceding revision; empty for a first revision, which starts a history
      * @param content a hash of the configuration text
-     * @param withoutLists for a first revision, a hash of the text without its embedded access lists; otherwise the
-     *     same as {@code content}
+     * @param withoutLists a hash of the text without its embedded access lists. It is computed only for a first
+     *     revision; later revisions repeat {@code content} here
      * @param isFirstWithLists whether this is a first revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
      * @param settles the ids of revisions that were discarded in a conflict, and that an operator has accepted as lost

@@ -135,7 +135,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Writes a revision to a temporary file. A rollback must work even on a full disk, so its errors are ignored. */
+    /** Writes a revision to a temporary file. Ignores write errors for a rollback, which must work on a full disk. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {
@@ -234,7 +234,7 @@ public final class RevisionFiles implements RevisionStore {
     /**
      * Records that the node runs a revision.
      *
-     * @param unresolved the host names in the revision that do not resolve; they will not block the next start
+     * @param unresolved the revision's host names that do not resolve now; the node may restart without resolving them
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         inUse = Stream.concat(

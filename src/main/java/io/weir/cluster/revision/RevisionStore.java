@@ -45,14 +45,14 @@ public interface RevisionStore {
     boolean repair();
 
     /**
-     * Lists the configuration revisions that the node may start with, best first. A revision older than the one
-     * that ran last is listed only if the operator has not confirmed the newest revision in time.
+     * Lists the revisions to try at startup, in this order: the {@link #fallback()}, the newest, and the one that ran
+     * last. If the operator has not confirmed the newest revision in time, its parent takes its place.
      */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // The stored fallback id may be stale if the disk was full, so replace it with the id that ran last.
+        // A node with a fallback ran it last. Prefer lastRun(), as a full disk can leave the fallback id outdated.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

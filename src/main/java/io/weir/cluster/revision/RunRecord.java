@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which configuration revision a node runs, in separate files, so that lost revision files can be detected.
+ * Records which configuration revision a node runs, so that the node notices if that revision's file is lost. Format:
  *
  * <pre>
  * weir-running 1

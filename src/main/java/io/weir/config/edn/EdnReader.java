@@ -32,7 +32,7 @@ public final class EdnReader {
     /** The line number of the first multi-line string, or 0 if there is none. */
     private int openString;
 
-    /** The key just read, if it names a secret setting. Errors are logged, so they must not quote its value. */
+    /** The last token, if it is the name of a secret setting. Errors are logged, so they must not quote the secret. */
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();

@@ -7,15 +7,15 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The condition of an imported rule: a predicate, plus the keys under which {@link RuleList} indexes the rule. A
- * connection's keys are its TLS server name, {@code *.domain} for each parent domain of that name, and every prefix
- * that contains the client's address.
+ * The condition of an imported rule.
  *
- * @param keySets a connection can match the rule only if every one of these sets contains one of its keys
+ * @param keySets lets {@link RuleList} skip rules that cannot match. A key is a TLS server name, a wildcard such as
+ *     {@code *.example.com}, or a prefix of client addresses. A connection can pass {@code test} only if it matches
+ *     at least one key in every set
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** The size limit of an indexed key set. Without it, many rules that share a long list need quadratic memory. */
+    /** Larger key sets are not indexed, because a long list that many rules share would need quadratic memory. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

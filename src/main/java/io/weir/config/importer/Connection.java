@@ -9,7 +9,7 @@ import java.util.Set;
 /**
  * A sample connection for evaluating imported rules. It represents all connections that match the same rules.
  *
- * @param clients the prefix of the client addresses, excluding any longer prefix that a rule mentions
+ * @param clients the client addresses. If a rule names a smaller subnet of this prefix, that subnet is not included
  * @param name the TLS server name, or {@code *.domain} for all subdomains that appear in no rule
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {

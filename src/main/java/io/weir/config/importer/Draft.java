@@ -81,9 +81,9 @@ final class Draft {
     }
 
     /**
-     * For a wildcard listener, returns all wildcard addresses (0.0.0.0, ::) that are imported for its ports. For other
-     * listeners, returns an empty set. Listeners with different results need separate proxies, because a Weir proxy
-     * serves the same address families on all its ports.
+     * Returns which wildcard addresses (0.0.0.0, ::) are in use on this listener's ports. Empty if the listener has a
+     * specific address. Listeners can share a proxy only if their sets are equal, because a Weir proxy serves the same
+     * address families on all its ports.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         return !listener.address().isUnspecified()
@@ -212,8 +212,8 @@ final class Draft {
     }
 
     /**
-     * Returns the configuration keys that reset a TCP connection after the given idle time. If the time exceeds Weir's
-     * maximum timeout, uses that maximum and omits {@code :on-idle :reset}, which would reset connections too early.
+     * Returns the configuration keys that reset a TCP connection after the given idle time. A time above Weir's maximum
+     * is lowered to that maximum. A reset would then come too early, so {@code :on-idle :reset} is left out.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

@@ -96,9 +96,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Computes Weir's timeout for a whole health check. Without HAProxy's "timeout check", the result is the check
-     * interval. With it, a connect-only check gets the connect timeout, as in HAProxy. Any other check gets up to the
-     * sum of both timeouts, because "timeout check" covers only the time after connecting.
+     * Converts HAProxy's timeouts to one timeout for the whole check. HAProxy's "timeout check" starts only after
+     * connecting, so the connect timeout is added to it. A check that only connects needs just the connect timeout.
+     * The result is at most the check interval, unless "timeout check" itself is longer.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -117,9 +117,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Sets the check's :proxy-protocol key if Weir's default differs from HAProxy's. By default, HAProxy sends the
-     * PROXY header only in checks without a "port" or "addr" option. Weir sends the header whenever the checked port is
-     * a port that also receives client traffic.
+     * Sets :proxy-protocol where needed, so that the check sends a PROXY header exactly when HAProxy would. HAProxy by
+     * default omits the header if the check has a "port" or "addr" option. Weir by default omits it if the checked port
+     * receives no client traffic.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");

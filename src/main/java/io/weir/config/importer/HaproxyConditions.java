@@ -201,7 +201,7 @@ final class HaproxyConditions {
         try {
             matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
         } catch (IllegalArgumentException otherFormat) {
-            // This file has a line that is not an IP prefix, so the configuration cannot refer to it with :file.
+            // A :file may contain only IP prefixes. This file has other lines, so do not offer it as a :file.
         }
         draft.remarks.differs(
                 origin,

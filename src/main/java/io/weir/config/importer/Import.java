@@ -15,21 +15,21 @@ import java.util.stream.Collectors;
 /** The result of converting another load balancer's configuration: Weir's file, and remarks about all differences. */
 public final class Import {
 
-    /** The ways in which the imported configuration can behave differently from the original one. */
+    /** The ways in which Weir can behave differently from the original load balancer. */
     public enum Effect {
-        /** The imported load balancer answered some clients itself, with a status page or an error page. */
+        /** The original load balancer answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
         /** A backend on the balancer's own host used to see a local source address. With Weir, it sees the client's. */
         CLIENT_ADDRESS,
-        /** The imported load balancer and Weir may accept, refuse or route IPv4 clients differently. */
+        /** The original load balancer and Weir may accept, refuse or route IPv4 clients differently. */
         IPV4_CLIENTS,
-        /** The imported load balancer and Weir may accept, refuse or route IPv6 clients differently. */
+        /** The original load balancer and Weir may accept, refuse or route IPv6 clients differently. */
         IPV6_CLIENTS,
         /** Weir does not serve clients that run on the balancer's own host. */
         LOCAL_CLIENTS,
-        /** The imported pattern matches more TLS server names than Weir's route does, such as deeper subdomains. */
+        /** The original SNI pattern matches more server names than Weir's route does, such as deeper subdomains. */
         LONGER_NAMES,
-        /** The imported load balancer and Weir treat clients differently while a server is down. */
+        /** The original load balancer and Weir treat clients differently while a server is down. */
         SERVER_DOWN,
         /** The line could not be converted, so any behavior may differ. */
         ANYTHING;
@@ -181,7 +181,7 @@ public final class Import {
         throw new UnreadableException(hostDraft.remarks.refusals());
     }
 
-    /** Whether the imported configuration may also serve websites itself, which Weir cannot do. */
+    /** Whether the original load balancer (nginx) may also serve websites, which Weir cannot do. */
     public boolean mayHaveSites() {
         return draft.mayHaveSites;
     }

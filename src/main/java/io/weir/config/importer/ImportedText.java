@@ -76,7 +76,7 @@ final class ImportedText {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
-            // Write a warning about several proxies once, at the top of the file. Write errors above each proxy.
+            // A warning that several proxies share goes at the top of the file. An error always stays with its proxy.
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
                     && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
             for (Remarks.Remark remark : same) {

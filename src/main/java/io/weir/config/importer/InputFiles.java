@@ -29,7 +29,7 @@ final class InputFiles {
 
     private static final int MAX_BYTES = 32 << 20;
     private static final int MAX_FILES = 20_000;
-    /** The maximum number of directives, at about 1 KB of heap each. It covers any configuration that Weir can run. */
+    /** Enough for any configuration that Weir can run. Each directive takes about 1 KB of heap. */
     private static final int MAX_DIRECTIVES = 250_000;
     /** The maximum number of input lines. It leaves room for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;

@@ -129,8 +129,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // Comment out the include line, because the included lines are inserted after it. Keep the line if it still has
-        // unprocessed words after the file name, which happens only when macros are not expanded.
+        // The included lines are inserted below, so comment out the include line itself. Exception: if macros are not
+        // expanded, a line with more words after the file name is left as it is.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

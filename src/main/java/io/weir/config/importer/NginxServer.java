@@ -207,8 +207,8 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram. That is so if each datagram ends its session: either
-     * "proxy_requests" is 1, or it is unlimited and "proxy_responses" is 0. Warns about other values of the two.
+     * Whether nginx selects a server for each datagram. It does with "proxy_requests 1". It also does with
+     * "proxy_responses 0" if requests are unlimited. Any other limit on requests or responses causes a warning.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** Converts nginx's {@code upstream} blocks, and servers that {@code proxy_pass} names directly, to pools. */
 final class NginxUpstreams {
 
-    /** A server block's settings for its upstream. {@code tries} is the limit on connection attempts, or 0 for none. */
+    /** How a server block uses an upstream. {@code tries} limits the connection attempts; 0 means no limit. */
     record Use(boolean isUdp, boolean isPerDatagram, int tries, Optional<Directive> healthCheck) {}
 
     private final Draft draft;

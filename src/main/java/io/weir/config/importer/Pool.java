@@ -27,7 +27,7 @@ final class Pool {
         return servers.stream().anyMatch(server -> server.mayServe(clients));
     }
 
-    /** Marks every server except the first as a backup, so that each is used only if all earlier ones have failed. */
+    /** Makes all servers but the first into backups. A backup is used only if all servers before it have failed. */
     void chain() {
         servers.stream().skip(1).forEach(server -> server.isBackup = true);
     }

@@ -124,7 +124,7 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether any pool lacks a server in an address family that clients may use. Host names count as IPv4-only. */
+    /** Whether clients may use an address family for which some pool has no server. Host names count as IPv4. */
     private boolean needsOtherFamily() {
         return Stream.concat(
                         service.listeners().stream().map(ImportedListener::address),
@@ -143,7 +143,7 @@ final class ProxyText {
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
-                // Skip servers in another address family than the listeners: they never see the client's address.
+                // A server sees the client's address only if it has the same address family as a listener.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -187,8 +187,8 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. Weir's {@code :local} address covers IPv4 and IPv6. If the imported load balancer
-     * listened on only one family, clients of the other family are denied too, in case they could reach a server.
+     * Returns the prefixes for :deny. If the original load balancer listened only on 0.0.0.0 or only on ::, Weir still
+     * listens on both IPv4 and IPv6. Clients of the extra family are denied if they could otherwise reach a server.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -201,7 +201,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the whole unwanted address family. If there is an :allow list, deny only its prefixes of that family.
+        // Deny the whole extra family. With an :allow list, it is enough to deny the allowed prefixes of that family.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -238,7 +238,7 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Weir's ":session-persistence true" applies only to the default targets, so derive it from the default pool.
+        // In Weir, ":session-persistence true" affects only the default targets. Set it if the default pool uses it.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",

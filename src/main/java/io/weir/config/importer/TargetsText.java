@@ -44,7 +44,7 @@ final class TargetsText {
      * and the timeout are shared together or not at all.
      *
      * <p>A target that sets its own :type does not inherit :send, :expect, :steps or :command. So if the targets differ
-     * in any of these five keys, only the timing keys are shared.
+     * in :type or in one of those keys, only the interval, timeout and thresholds can be shared.
      */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());

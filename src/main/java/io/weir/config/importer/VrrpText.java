@@ -164,10 +164,9 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's file. The script handles Weir's VIPs that the file does not list, by
-     * moving them to the host that holds the file's first VIP. keepalived runs the script every second. The script is
-     * also added as the notify script of each VRRP state that has none yet, because keepalived allows only one per
-     * state.
+     * Adds the weir-vips script to keepalived's file. Some VIPs appear only in Weir's configuration, and the script
+     * moves them to the host that holds keepalived's first VIP. It runs every second, and also when the VRRP state
+     * changes. A state that already has a notify script keeps it, because keepalived allows only one per state.
      *
      * @return the VRRP instance that must track the script; empty if the file has no address
      */

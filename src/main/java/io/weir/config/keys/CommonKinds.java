@@ -38,7 +38,7 @@ final class CommonKinds {
 
     private CommonKinds() {}
 
-    /** Wraps a list in an Optional that is empty for an empty list, so that the key is omitted from the output. */
+    /** Returns the list only if it has elements, so that a key with an empty list is omitted from the output. */
     static <T> Optional<List<T>> some(List<T> list) {
         return Optional.of(list).filter(all -> !all.isEmpty());
     }

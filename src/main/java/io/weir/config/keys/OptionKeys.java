@@ -39,7 +39,7 @@ final class OptionKeys {
                         .orElse(fallback));
     }
 
-    /** Reads an option that has no default value. {@code otherwise} is the manual's text for an omitted option. */
+    /** Reads an option without a default. {@code otherwise} documents what happens if the option is omitted. */
     <T> Optional<T> maybe(
             String name, String meaning, Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
         return set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));

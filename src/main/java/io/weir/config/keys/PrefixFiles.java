@@ -41,7 +41,7 @@ public final class PrefixFiles {
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
             .as(Prefixes::of, Prefixes::all);
 
-    /** Parses {@code {:file "path"}}. Printing the value adds the file's checksum, so a reload notices edits. */
+    /** Parses {@code {:file "path"}}. Its printed form has the file's checksum, so a reload detects edits. */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")
                 .required(

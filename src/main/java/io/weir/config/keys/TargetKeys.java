@@ -173,7 +173,7 @@ public final class TargetKeys {
         return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
-    /** Reads a target's port. The listener's own port range is also allowed: each connection then keeps its port. */
+    /** Reads a single port, or a range equal to the listener's range. Returns 0 for the range; see {@link #port}. */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!CommonKinds.isRange(value)) {
             return PORT.read(value);

@@ -55,7 +55,7 @@ public final class IneffectiveSettings {
         this.lines = lines;
     }
 
-    /** Returns warnings about ineffective settings. {@code hosts} maps configuration paths to host names. */
+    /** Warns about ineffective settings. {@code hosts} has the configured host names, keyed by their setting's path. */
     public static List<ConfigFinding> in(Desired desired, Map<String, String> hosts, Lines lines) {
         IneffectiveSettings found = new IneffectiveSettings(desired, lines);
         found.sections();

@@ -41,7 +41,7 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /** Returns a copy of this object that marks each key it declares as needing a restart or not. */
+    /** Returns a copy for declaring further keys. {@code needed} says whether changing them requires a restart. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
@@ -120,8 +120,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key that inherits its default from another section. An explicit nil means "no value" and disables
-         * that inheritance. Because nil differs from an omitted key, it is kept when the configuration is written back.
+         * Reads a key that inherits its value from another section if it is omitted. An explicit nil means "no value,
+         * and do not inherit one". The configuration writer therefore keeps the nil.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, value.andThen(Optional::of));

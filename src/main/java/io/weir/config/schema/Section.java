@@ -74,7 +74,7 @@ public final class Section {
         return value.isEmpty() ? Optional.empty() : reader.read(value.get());
     }
 
-    /** Reads a key whose value can be inherited. Returns {@code fallback} if it is missing, and empty if it is nil. */
+    /** Reads a key, or returns the inherited {@code fallback} if the key is missing. An explicit nil returns empty. */
     <T> Optional<T> inherited(String key, Reader<T> reader, Optional<T> fallback) {
         Optional<T> own = maybe(key, reader);
         return entries.containsKey(key) ? own : fallback;

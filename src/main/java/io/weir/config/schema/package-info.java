@@ -1,5 +1,5 @@
 /**
- * The framework for declaring configuration keys with a type, default and description. Parsing, output and the JSON
- * schema are derived from that; see {@link io.weir.config.schema.Keys}. The declarations are in {@code config.keys}.
+ * The framework for declaring configuration keys with a type, default and description. The declarations, which are in
+ * {@code config.keys}, drive parsing, output and the JSON schema. See {@link io.weir.config.schema.Keys}.
  */
 package io.weir.config.schema;

@@ -100,8 +100,8 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // the kernel uses max(all/rp_filter, the device's rp_filter), so setting 2 here is enough
-            // Loose reverse path filtering (rp_filter = 2) works only if the device has an address.
+        if (isV4) { // use loose reverse path filtering (2), which works only if the device has an address
+            // all/rp_filter can stay as it is, because the kernel uses the higher of the two values.
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;

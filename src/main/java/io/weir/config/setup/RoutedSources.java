@@ -126,7 +126,7 @@ public final class RoutedSources {
      * Checks a joining node's NAT source addresses against the settings of the node that invited it. Returns each
      * address with the prefix length of the {@code :source-networks} entry that contains it.
      *
-     * @throws SetupException unless the node has its own source address for each IP version with a source network
+     * @throws SetupException if an address is missing, is outside those networks, or belongs to the inviting node
      */
     public static List<String> ofJoiningNode(Settings peer, List<IpAddress> own) {
         String again = ". The token is used up, so run 'weir cluster invite' again";

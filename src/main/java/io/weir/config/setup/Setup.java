@@ -42,13 +42,13 @@ public final class Setup {
         return ConfigurationDraft.of(request, place, isShared, options(place.nodes(request)));
     }
 
-    /** Returns the peer's configuration text, with the peer's NAT source addresses replaced by this host's. */
+    /** Adapts a peer's configuration text to this host, by putting in this host's NAT source addresses. */
     public String configuration(String ofPeer) {
         return withSourcesKey(
                 ofPeer, ConfigurationDraft.ownSources(request, place).strip());
     }
 
-    /** Returns the peer's configuration text with {@code own} as its source addresses, or unchanged if own is empty. */
+    /** Replaces the source addresses in a peer's configuration text with {@code own}, unless that list is empty. */
     public static String withSources(String ofPeer, List<IpAddress> own) {
         return withSourcesKey(ofPeer, ConfigurationDraft.sourcesKey("", own));
     }
@@ -63,8 +63,8 @@ public final class Setup {
     }
 
     /**
-     * Returns the {@code weir setup} options from the comment in a generated configuration; empty for a hand-written
-     * one. In these options, every node is listed as a peer, including the node that generated the file.
+     * Returns the options that {@code weir setup} recorded in a comment when it generated this configuration. They list
+     * all nodes as peers, even the node on which setup ran. Returns empty for a hand-written configuration.
      */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
@@ -92,9 +92,9 @@ public final class Setup {
 
     /**
      * Returns the addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev INTERFACE}.
-     * These are the VIPs and source addresses that are in one of the host's subnets but not otherwise configured.
+     * These are the VIPs and source addresses that lie in one of the host's subnets, but that the host does not have.
      *
-     * @param added the addresses that the service already adds because of an earlier setup
+     * @param added the addresses that the service has added since an earlier setup; these count as missing too
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

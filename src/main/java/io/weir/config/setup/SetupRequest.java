@@ -77,7 +77,7 @@ public record SetupRequest(
                 : families.getFirst();
     }
 
-    /** Returns {@code vip} if its backends use its address family, or else the first VIP in the backends' family. */
+    /** Finds a VIP in the same address family as the backends of {@code vip}. Prefers {@code vip} itself. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

@@ -29,9 +29,9 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
     private static final int ETHERNET_MTU = 1500;
 
     /**
-     * Estimates the tunnel's senders and MTU from this host's configuration. Other nodes are assumed to send from a
-     * cluster seed address, or from a subnet of the interfaces that lead to the targets. If the route to a target is
-     * unknown, as for a host name, the subnets of all interfaces are used.
+     * Estimates the tunnel's senders and MTU from this host's configuration. The senders include the cluster's seed
+     * addresses, and the subnets of each interface that leads to a target. If the route to a target is unknown, for
+     * example because the target is a host name, the subnets of all interfaces are included.
      */
     public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
         List<Cidr> senders = new ArrayList<>();

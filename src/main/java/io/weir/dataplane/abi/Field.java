@@ -74,7 +74,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
                 | (bytes[at + 3] & 0xffL) << 24;
     }
 
-    /** Writes this field to a byte array. Weir runs without the C2 compiler, so arrays are faster than segments. */
+    /** Writes this field to a byte array. As with reads, this is faster than using a memory segment. */
     public void set(byte[] struct, long value) {
         set(struct, 0, value);
     }

@@ -98,7 +98,7 @@ public final class FlowAbi {
         private CheckKey() {}
     }
 
-    /** The VIP and target that a health check's packets are sent to. */
+    /** A health check for direct server return. Its packets go to the target, but are addressed to the VIP. */
     public static final class Check {
         public static final Layout LAYOUT = Layout.of("check");
         public static final Field VIP = LAYOUT.field("vip");

@@ -23,7 +23,7 @@ public final class FlowCommandAbi {
 
     private FlowCommandAbi() {}
 
-    /** Identifies a peer whose flows are replicated to this node. A flow record stores only the peer's number. */
+    /** A peer that replicates its flows to this node. Each replicated flow refers to its peer by number. */
     public static final class ShadowOwner {
         public static final Layout LAYOUT = Layout.of("shadow_owner");
         public static final Field TABLE = LAYOUT.field("table");

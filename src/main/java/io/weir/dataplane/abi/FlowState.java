@@ -29,7 +29,7 @@ public enum FlowState {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /** Whether the flow is half open and may be evicted. Includes GUEST flows: validated, but the table was full. */
+    /** Whether the flow may be evicted. GUEST flows count as half open, as there was no room to confirm them. */
     public boolean isHalfOpen() {
         return switch (this) {
             case SYN_SENT,

@@ -54,7 +54,7 @@ public record Jiffies(int hz) {
         return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
     }
 
-    /** Returns {@code now - then}, but at least 0. A packet can update {@code then} after {@code now} was read. */
+    /** Returns {@code now - then}, or 0 if a packet has moved the timestamp {@code then} past {@code now}. */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));
     }

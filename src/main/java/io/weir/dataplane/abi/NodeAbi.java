@@ -80,7 +80,7 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC of a direct server return backend on another host. Needed only if this host also serves the VIP. */
+    /** The MAC address of another host that serves the same VIP as this host, with direct server return. */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");

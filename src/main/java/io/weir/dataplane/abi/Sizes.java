@@ -10,8 +10,8 @@ import java.util.Optional;
  * connection limit, IPv4 flows fill about a third of the flow table, and IPv6 flows about two thirds. The free space
  * holds half-open flows, and lets almost every IPv4 lookup succeed in its first bucket.
  *
- * @param totals whether to allocate packet and byte counters for every flow. If false, enabling statistics later gives
- *     counters to only 65,536 flows. The remaining flows are reported with the reason {@code no_memory}
+ * @param totals whether every flow gets packet and byte counters. If false, there is room for the counters of only
+ *     65,536 flows, in case statistics are enabled later. Further flows are reported with the reason {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -25,7 +25,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     private static final int MIN_PORT_SETS = 8192;
     private static final int TOTALS_LATER = 65536;
 
-    /** The maximum number of session persistence entries. It is limited because even unused entries cost 16 bytes. */
+    /** Caps the size of the session persistence map, because each entry costs 16 bytes even while it is unused. */
     private static final int MAX_STORED = 1 << 20;
 
     private static final int MIN_STORED = 1 << 14;
@@ -54,14 +54,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the hash table of NAT source ports. This depends only on the flow table's size,
-     * because both tables are recreated together. Even the smallest table has room for a busy target's TIME-WAIT ports.
+     * Returns the number of buckets in the index of NAT source ports. The index is resized only with the flow table, so
+     * its size depends on nothing else. The minimum size has room for the TIME-WAIT ports of a busy target.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** Above this number of flows, new UDP and DSR flows can be evicted, because their source address may be forged. */
+    /** The flow count above which new UDP and DSR flows stay evictable, as their client address may be forged. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

@@ -163,12 +163,12 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** Returns the encoded {@link Tunnel}, or 0. Direct server return flows reuse {@code client_hop} to store it. */
+    /** Returns the encoded {@link Tunnel}, or 0. Only DSR flows have one, stored in the field {@code client_hop}. */
     public int tunnel() {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
-    /** Returns the TCP sequence translation of an SNI-routed flow. Empty for other flows, whose scales are 0. */
+    /** Returns how an SNI-routed flow translates TCP sequence numbers. Empty for other flows ({@code scales} is 0). */
     public static Optional<Flow.Splice> splice(int offset, int scales) {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }

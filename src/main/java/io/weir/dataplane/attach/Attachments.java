@@ -131,9 +131,9 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the programs of all attached hooks, each atomically. The order is: target-facing interfaces,
-     * client-facing interfaces, and last the egress hooks, which only handle replies that ingress missed. So the new
-     * programs handle replies before they create flows. An old program could not find a flow that is only in new maps.
+     * Replaces the programs of all attached hooks, each atomically. Old programs may not find the flows that new
+     * programs create. So the interfaces that receive replies are updated before the client-facing interfaces, which
+     * create flows. The egress hooks come last, as they only handle replies that ingress missed.
      *
      * @param listening the names of the client-facing interfaces
      * @param replaced called after each hook is replaced
@@ -247,9 +247,9 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches the data path to each NIC whose properties have changed, to find out whether its driver supports XDP
-     * now. A driver that refused XDP earlier may accept it. And after an MTU increase, a driver that runs XDP may
-     * silently drop large packets; it reports an error only when the program is attached again.
+     * Reattaches the data path to each NIC whose properties have changed, because a driver checks its XDP support only
+     * when a program is attached. A driver that refused XDP may now accept it. A driver that runs XDP may be unable to
+     * handle a larger MTU, and would silently drop large packets.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */
@@ -272,7 +272,7 @@ public final class Attachments {
                         }));
     }
 
-    /** A NIC that runs XDP is reattached if its MTU changes. Others are reattached on any change, to retry XDP. */
+    /** With XDP attached, only a new MTU matters. Without XDP, any change of the NIC is a reason to try XDP again. */
     private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> mode) {
         return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }

@@ -44,7 +44,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Weir itself attaches to lo with TC, for local clients. So the reason must not say that the user chose TC.
+        // On lo, Weir may have requested TC by itself, so do not report the mode as "set by :xdp-mode".
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

@@ -26,8 +26,8 @@ public final class PacketDelayLoop {
 
     public enum Use {
         /**
-         * Holds IP fragments that arrive before the first fragment, and TCP segments that wait for a PROXY header. See
-         * {@code bpf/output/fragment_queue.h}. A faster loop would release them sooner, but each pass costs about 2 µs.
+         * Holds IP fragments until the first fragment arrives, and TCP segments that wait for a PROXY header. The rate
+         * balances delay against CPU time (about 2 µs per pass). See {@code bpf/output/fragment_queue.h}.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,
@@ -90,7 +90,7 @@ public final class PacketDelayLoop {
         }
     }
 
-    /** Tells the data path which interface delays packets. A loop for IP fragments also gets an empty queue. */
+    /** Tells the data path which interface delays packets. For FRAGMENTS, also resets the queue state. */
     private void publish(int interfaceIndex) {
         first = interfaceIndex;
         if (use == Use.TICK) {

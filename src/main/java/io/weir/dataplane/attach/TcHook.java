@@ -99,7 +99,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Record that TC filters are in use. A replaced filter may come from an older Weir that did not record it.
+            // Set the "filters in use" mark even after replacing a filter, because older Weir versions did not set it.
             pins.markFilters(true);
         }
     }

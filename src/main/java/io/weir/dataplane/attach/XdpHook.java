@@ -55,9 +55,8 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
     }
 
     /**
-     * Attaches XDP to an interface. The kernel refuses this while an upper device, such as the interface's bond, has an
-     * XDP program. So this method detaches Weir's XDP program from the upper devices first, and reattaches it
-     * afterwards. In the meantime, Weir's TC program handles their packets.
+     * Attaches XDP to an interface. The kernel refuses this while an upper device, such as a bond, has an XDP program.
+     * So Weir's XDP program is briefly detached from the upper devices. During that gap, TC handles their packets.
      */
     void attach(HostLinks host, NetworkLink link, XdpMode mode) {
         Set<String> ours = interfaces();

@@ -21,7 +21,7 @@ import java.util.function.IntFunction;
 /** Converts between replicated flows and the data path's commands and records. */
 public final class FlowCommandCodec {
 
-    /** The cap on a flow's age, in jiffies. The data path's 32-bit timestamps can only be compared up to 2^31 apart. */
+    /** The cap on a flow's age, in jiffies. It is well below 2^31, where 32-bit time comparisons overflow. */
     private static final long LONGEST = 1L << 30;
 
     private final Jiffies jiffies;

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the half-open flows of each target. These flows are not counted as active, but they can last as long as active
- * flows. For example, an unanswered UDP flow has the full UDP timeout. Likewise, a connection established while the
- * flow table was full is stored as half-open, but has the timeout of established flows.
+ * Counts the half-open flows of each target, so that a drain can wait for them. The count of active flows omits them,
+ * although they can last just as long. Examples are an unanswered UDP flow, and a TCP connection that is stored as
+ * half-open because the flow table was full.
  *
  * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which blocks the engine. So the
  * scan runs at most once a second, and less often for a large table. Not thread-safe.
@@ -61,9 +61,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target. The number comes from a flow table scan at most
-     * a second old. If the last scan is older, and {@link #PAUSE} does not allow a new one yet, returns the target's
-     * total over all proxies instead.
+     * Returns the number of half-open flows from one proxy to a target. This needs a table scan, whose result is reused
+     * for a second. If the result is too old and {@link #PAUSE} forbids a new scan, returns the count for all proxies.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
@@ -95,9 +94,9 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a drain can ignore a half-open flow that has not timed out yet. A drain ignores a {@code :per-datagram}
-     * flow once no more replies are expected. It also ignores an idle flow whose PROXY header was never acknowledged.
-     * Such a flow stays for hours, and can arise if this node loses the VIP during the handshake.
+     * Whether a half-open flow has been idle for so long that a drain need not wait for it. There are two cases. One is
+     * a {@code :per-datagram} flow that expects no more replies. The other is a flow whose PROXY header was never
+     * acknowledged, for example because this node lost the VIP during the handshake. That flow would stay for hours.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);

@@ -86,7 +86,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         return found;
     }
 
-    /** Whether the flow is an unfinished handshake whose timeout would count as a failure. See has_failed() in BPF. */
+    /** Whether the flow is in a handshake that fails if it times out. Mirrors has_failed() in weir_expire.bpf.c. */
     private static boolean isWaiting(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0

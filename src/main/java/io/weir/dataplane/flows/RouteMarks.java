@@ -49,7 +49,7 @@ public final class RouteMarks {
                 .map(splice -> names.get(mark.get(JAVA_LONG, 0) ^ Integer.toUnsignedLong(splice.offset())));
     }
 
-    /** Copies each flow's SNI route after the flows were moved to a new flow table, where their indices differ. */
+    /** Stores each flow's SNI route under the flow's new index. Call this after moving the flows to a new table. */
     public static void copy(Map<String, BpfMap> earlier, BpfObjects objects) {
         BpfMap from = earlier.get(MapShape.ROUTE_MARKS);
         BpfMap to = objects.maps().get(MapShape.ROUTE_MARKS);
@@ -74,7 +74,7 @@ public final class RouteMarks {
         }
     }
 
-    /** Finds a flow's copy in {@code table}. A different TCP sequence offset indicates a newer flow, not the copy. */
+    /** Finds a flow's copy in {@code table}. Compares TCP sequence offsets to rule out a newer flow on that port. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));

@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Assigns numeric ids ("peer numbers"), starting at 1, to the peers whose flows are replicated to this node. An id and
- * its peer's name are stored in a BPF map before any flow uses the id, so that they survive a crash. Not thread-safe.
+ * Numbers the peers that replicate flows to this node, starting at 1. Before any flow uses a number, the peer's name is
+ * stored under that number in a BPF map, which survives a crash. Not thread-safe.
  */
 final class ShadowOwners {
 
@@ -30,7 +30,7 @@ final class ShadowOwners {
     private final BpfMap map;
     private final IntToLongFunction shadowCount;
 
-    /** @param shadowCount returns the number of flows replicated from a peer, given that peer's numeric id */
+    /** @param shadowCount counts the flows replicated from the peer with a given number */
     ShadowOwners(BpfMap map, IntToLongFunction shadowCount) {
         this.map = map;
         this.shadowCount = shadowCount;
@@ -53,7 +53,7 @@ final class ShadowOwners {
         return all;
     }
 
-    /** Returns the peer ids that appear in replicated flows, but for which no peer name is stored. */
+    /** Returns the peer numbers that appear in replicated flows, but for which no peer name is stored. */
     Set<Integer> nameless() {
         return inUse().filter(number -> !numbers.containsValue(number)).collect(Collectors.toSet());
     }
@@ -98,8 +98,8 @@ final class ShadowOwners {
     }
 
     /**
-     * Stores the id of the peer's flow table under the peer's number (see {@link #number}). Does nothing if all peer
-     * numbers are taken; none of the peer's flows are stored in that case either.
+     * Stores the id of the peer's flow table. Does nothing if no number is free for the peer, because such a peer's
+     * flows are not stored either.
      */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));

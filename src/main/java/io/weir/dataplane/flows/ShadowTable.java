@@ -184,9 +184,9 @@ public final class ShadowTable implements Shadows {
     }
 
     /**
-     * Runs the command {@code work} on each replica that matches the filter and whose peer id is in {@code numbers}.
+     * Runs the command {@code work} on each replica that matches the filter. Returns how many replicas were changed.
      *
-     * @return the number of flows that were changed
+     * @param numbers the numeric ids of the peers whose replicas are visited
      */
     private long walk(int work, Set<Integer> numbers, Predicate<FlowRecord> filter) {
         long now = commands.now();

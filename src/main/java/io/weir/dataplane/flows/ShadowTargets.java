@@ -33,8 +33,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final LongSupplier nanos;
 
     /**
-     * The configured targets that no peer's flow uses. Storing the unused targets keeps this set small: peers' flows
-     * can refer to any number of targets, including targets that are not configured here.
+     * The configured targets that no peer's flow uses. The set of used targets is not stored, because it has no size
+     * limit: peers' flows can also use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 

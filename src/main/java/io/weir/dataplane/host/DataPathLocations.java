@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Builds the error message for a pin path without a data path, using {@link HostRecord} files to suggest others. */
+/** Builds the error message for a missing data path. It suggests other pin paths, taken from {@link HostRecord}. */
 public final class DataPathLocations {
 
     private static final Path NAMED = Path.of("/run/netns");

@@ -14,8 +14,8 @@ public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
     /**
-     * A veth pair that stays down. A BPF route lookup fails if its ingress interface has IP forwarding off. In that
-     * case, the lookup names this veth as its ingress interface instead.
+     * A BPF route lookup needs an ingress interface with IP forwarding on. If the real interface has it off, the data
+     * path passes this veth to the lookup instead. The veth stays down and carries no packets.
      */
     ROUTES(4);
 
@@ -52,7 +52,7 @@ public enum DelayInterfaces {
         return NetworkInterfaces.index(name).orElse(0);
     }
 
-    /** Whether a {@link HostRecord} entry names one of this data path's own veth interfaces. */
+    /** Whether this data path could have written the entry, which means that it names one of these veth pairs. */
     static boolean isPossible(HostRecord record, HostRecord.Entry entry) {
         return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
     }

@@ -54,9 +54,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
             "cpsw");
 
     /**
-     * The tun driver accepts frames from XDP_REDIRECT even if it has no XDP program itself. The veth driver gets no
-     * such exception: it accepts redirected frames only if its other end has XDP or GRO. Weir cannot query the other
-     * end, so it never redirects to a veth.
+     * The tun driver accepts redirected frames even without an XDP program of its own. The veth driver does too, but
+     * only if its other end has XDP or GRO. Weir cannot query that end, so {@link #takesFrames} excludes veth.
      */
     private static final String TUN = "tun";
 
@@ -118,7 +117,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the index of the interface's bond, or 0 if it has none. A bond's BPF programs run on its members. */
+    /** Returns the index of the bond that the interface is a member of, or 0. Members run their bond's BPF programs. */
     public int bond(NetworkLink link) {
         return Optional.ofNullable(links.get(link.master()))
                 .filter(master -> master.isKind(BOND))
@@ -127,8 +126,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     /**
-     * Returns the keys of the map {@code local_macs}. Each interface accepts its own MAC address and those of the
-     * interfaces stacked on it. Every address is also listed under interface index 0, which means any interface.
+     * Returns the keys of the map {@code local_macs}, which pair an interface index with a MAC address. An interface
+     * gets its own MAC and the MACs of the interfaces stacked on it. Index 0 means any interface, and gets all MACs.
      */
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();

@@ -19,15 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that lists what a data path has changed on the host: interfaces, and sysctls with their previous values. Each
- * change is recorded before it is made, so that {@code weir detach} can undo it even after a crash. The file is named
- * after the pin path, and is in {@code /run} because the changes do not survive a reboot. Other data paths read the
- * file, so that only the last data path to detach restores a shared sysctl. Each line has three tab-separated columns:
- * kind, subject and previous value (which may be empty).
+ * A file that lists the interfaces and sysctls that a data path has changed, so that {@code weir detach} can undo the
+ * changes even after a crash. Each line is an {@link Entry} with tab-separated fields, written before the change.
+ *
+ * <p>The file is named after the pin path. It is in {@code /run}, because the changes do not survive a reboot. Data
+ * paths read each other's files, so that only the last one to detach restores a shared sysctl.
  */
 public final class HostRecord {
 
-    /** The entry type that records the network namespace in which the data path is attached. */
+    /** An entry of this kind names the network namespace in which the data path is attached. */
     private static final String NAMESPACE = "namespace";
 
     /** An entry of this kind means that Weir has added a clsact qdisc to an interface. */
@@ -100,7 +100,7 @@ public final class HostRecord {
     }
 
     /**
-     * Checks that this record is for the current network namespace. Clears a stale record from another namespace.
+     * Checks that the file belongs to the current network namespace. Empties a stale file from another namespace.
      *
      * @throws DataplaneException if the data path is attached in another network namespace
      */

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The sets of pinned BPF maps, one directory per set. A directory's name is the hash of the map layouts (the ABI) and
- * the set's state. The right column shows how a new process recovers from an interrupted migration:
+ * The sets of pinned BPF maps, one directory per set. A directory is named after the hash of the map layouts (the ABI).
+ * A suffix gives its state. The arrows show what a new process does after an interrupted migration:
  *
  * <pre>
  * HASH_making  not complete: no attached program uses it                  → removed

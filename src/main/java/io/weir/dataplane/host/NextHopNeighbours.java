@@ -26,7 +26,7 @@ public final class NextHopNeighbours {
     /** The {@code proto} number that marks Weir's entries in {@code ip neighbour}. No routing daemon uses it. */
     static final int PROTOCOL = 119;
 
-    /** Older neighbour entries are probed. Ages are checked every 15 s, so a changed MAC is noticed within 30 s. */
+    /** An entry older than this is probed. The check runs every 15 s, so a changed MAC is noticed within 30 s. */
     private static final int MAX_AGE_SECONDS = 12;
 
     private static final Logger LOG = LoggerFactory.getLogger(NextHopNeighbours.class);
@@ -44,8 +44,8 @@ public final class NextHopNeighbours {
     }
 
     /**
-     * Keeps exactly these next hops resolved, and repairs neighbour entries that other programs have changed. If no
-     * other Weir instance uses this host, the first call also releases unwanted entries of earlier Weir processes.
+     * Makes the kernel keep these next hops resolved, and releases the ones that are no longer wanted. The first call
+     * also releases unwanted entries of earlier Weir processes, unless another Weir instance shares the host.
      */
     public void keep(Set<NextHop> wanted) {
         try (Neighbours table = new Neighbours()) {

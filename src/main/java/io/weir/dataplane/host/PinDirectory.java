@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The directory in which one data path is pinned. It contains the map directories of {@link MapSets}, and the BPF links
- * in {@code links}. A directory with any other content is refused.
+ * The directory in which one data path is pinned. It has subdirectories for the maps (see {@link MapSets}), and the
+ * subdirectory {@code links} for the BPF links. Weir refuses to use a directory that contains anything else.
  */
 public final class PinDirectory {
 

@@ -77,10 +77,10 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is a macvlan that keepalived created. Only on these devices is it safe to set {@code
-     * route_localnet}. They are in private mode, so all their packets pass through the data path, which drops spoofed
-     * loopback addresses. Other devices can be reached without passing through the data path: a bridge from its other
-     * ports, and an ordinary macvlan from its sibling macvlans.
+     * Whether this is a macvlan that keepalived created. {@code route_localnet} is safe only on such a device. The
+     * macvlan is in private mode, so every packet for it first passes the data path, which drops spoofed loopback
+     * addresses. Other devices can receive packets that bypass the data path: a bridge from its other ports, and an
+     * ordinary macvlan from its sibling macvlans.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

@@ -83,7 +83,7 @@ public final class Sysctls {
         }
     }
 
-    /** Returns the original IPv6 sysctl values that other Weir data paths on this host have recorded. */
+    /** Returns the original IPv6 sysctl values that other Weir instances on this host have recorded. */
     private List<HostRecord.Entry> inherited() {
         return record.others().stream()
                 .flatMap(other -> other.entries(KIND).stream())
@@ -186,9 +186,9 @@ public final class Sysctls {
     }
 
     /**
-     * Restores the changed settings that no other data path needs, in the order in which they were changed.
+     * Restores the sysctls in the order in which they were changed. Skips those that another Weir instance needs.
      *
-     * @return one message for each setting
+     * @return one message for each sysctl
      */
     public List<String> restore() {
         return restore(_ -> true);
@@ -259,7 +259,7 @@ public final class Sysctls {
     }
 
     private static String read(String path) {
-        // Read only once: a sysctl returns data only on the first read. Files.readString would get just one byte.
+        // A sysctl returns data only on the first read. Files.readString fails here: its first read is just one byte.
         try (InputStream setting = Files.newInputStream(ROOT.resolve(path))) {
             byte[] text = new byte[LONGEST];
             return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();

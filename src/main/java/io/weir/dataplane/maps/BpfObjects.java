@@ -229,8 +229,8 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads a BPF object file with only the program {@code wanted}, or with none. Returns the result of
-     * {@code extract}, which is called before the object is closed.
+     * Loads a BPF object file, calls {@code extract} on the object, and closes the object. Of the file's programs, only
+     * {@code wanted} is loaded, or none if it is empty.
      */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {
         byte[] elf = Objects.requireNonNull(files.elf().get(name));

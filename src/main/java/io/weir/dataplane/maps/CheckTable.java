@@ -19,7 +19,7 @@ public record CheckTable(BpfMap checks) {
      * Registers a health check that will connect from the local port {@code ownPort} to the target. The data path sends
      * the check's packets to the target with the VIP as their destination. See {@code bpf/output/check.h}.
      *
-     * @param client the address that the target replies to, if the target and the VIP have different address families
+     * @param client the source address for those packets; needed only if the target and the VIP differ in IP version
      */
     public void put(
             int ownPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {

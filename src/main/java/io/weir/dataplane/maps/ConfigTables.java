@@ -40,7 +40,7 @@ public final class ConfigTables implements AutoCloseable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param sourcesOfFlows supplies the {@code sources} map keys of the source NAT addresses that flows still use
+     * @param sourcesOfFlows returns the source NAT addresses that flows still use, as keys of the map {@code sources}
      */
     public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
@@ -62,8 +62,8 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /**
-     * Initializes the map contents that are derived from other maps: the set of target addresses, and the
-     * {@link VipFilter} unless an earlier process has left one. Only the process that owns the maps may call this.
+     * Prepares the maps at startup. Builds the set of target addresses, removes unused entries, and creates a
+     * {@link VipFilter} if there is none yet. Only the process that owns the maps may call this.
      *
      * @param addFlows adds the VIPs of existing flows to a new filter, because flows outlive their listeners
      */

@@ -49,7 +49,7 @@ public final class DelayedBinding {
         return refusal;
     }
 
-    /** Sets the veth interface that drives SNI timeouts: a packet circulates on it as a clock tick. 0 means none. */
+    /** Sets the veth interface that the SNI timers use, or 0 for none. See {@code bpf/sni/tick.h}. */
     public static void writeTickInterface(BpfObjects objects, int interfaceIndex) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         MemorySegment state = map.get(0);

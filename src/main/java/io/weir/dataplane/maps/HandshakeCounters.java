@@ -36,8 +36,8 @@ final class HandshakeCounters {
     }
 
     /**
-     * Adds the handshakes from the overflow map, which is used when a target has no free counter slot for a proxy. Call
-     * {@link #addSlots} first: the large map is read only if addSlots found a target with no free slot.
+     * Adds the handshakes from the overflow map. The map is large, so it is read only if {@link #addSlots} has found a
+     * target whose slots are all taken. Call addSlots first.
      */
     void addProxiesWithoutSlot(Function<String, BpfMap> maps) {
         if (!hasFullSlots) {

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The map {@code members}, which lists the targets of each Maglev table. See {@code bpf/select/members.h}. A list holds
- * the number of active targets, the number of draining targets, the active targets, and the draining targets. Draining
- * targets are listed because they keep their UDP flows. If there is room, the weights of the active targets follow.
+ * The map {@code members}, which lists the targets of each Maglev table. See {@code bpf/select/members.h}. A list
+ * starts with two counts: active targets and draining targets. Next come the active targets, then the draining targets,
+ * which still serve their UDP flows. If there is room, the weights of the active targets follow.
  */
 final class MemberLists implements AutoCloseable {
 
-    /** The list of a Maglev table's distinct targets has room for one entry for every 16 slots of the table. */
+    /** For every 16 slots of a Maglev table, its list of targets has room for one entry. */
     private static final int SHARE = 16;
 
     /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */

@@ -12,7 +12,7 @@ import java.util.Set;
 /** The map {@code retiring_links}: interfaces whose listeners were removed, but which still have connections. */
 record RetiringTable(BpfMap map) {
 
-    /** The proxy number in the one entry that marks an interface as retiring. No real proxy has this number. */
+    /** Each interface has one entry per proxy, plus a marker entry with this number, which no real proxy has. */
     private static final int NO_PROXY = 0;
 
     private record Key(int interfaceIndex, int proxy) {

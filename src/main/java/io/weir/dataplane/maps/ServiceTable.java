@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
 /** The maps {@code services} and {@code ranges}, which hold the listeners, and {@code routes} for source routes. */
 final class ServiceTable {
 
-    /** The length in bits of the proxy and address family fields, which precede the prefix in a route's LPM key. */
+    /** The number of bits before the prefix in a route's LPM key. They hold the proxy and the address family. */
     private static final int SCOPE_BITS = 32;
 
     /** The number of bits before the port in the LPM key of a port range. */
@@ -99,7 +99,7 @@ final class ServiceTable {
         return found;
     }
 
-    /** Returns the keys, in the BPF map {@code sources}, of the source NAT addresses that listeners use. */
+    /** Returns the source NAT addresses that listeners use, as keys of the BPF map {@code sources}. */
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
         List.of(services, ranges)

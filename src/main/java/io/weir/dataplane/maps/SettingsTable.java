@@ -42,8 +42,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual number of buckets. If it differs from {@code sizes.buckets()}, the table
-     *     was created for a different :max-connections, and the settings keep the limits that fit that table
+     * @param buckets the flow table's actual number of buckets. It differs from {@code sizes.buckets()} if the table
+     *     was created for another :max-connections. In that case, flow limits that are already set stay unchanged
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -69,8 +69,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which the table is nearly full. New UDP flows then stay unconfirmed, so they can be
-     * evicted. From two thirds of this count, idle flows are removed at their timeout instead of being kept longer.
+     * Sets the flow count at which the table is nearly full. As the table approaches this count, the data path stops
+     * keeping idle flows past their timeout. It also leaves new UDP flows unconfirmed, so that they can be evicted.
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);

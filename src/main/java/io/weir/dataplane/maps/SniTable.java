@@ -48,14 +48,14 @@ final class SniTable {
     }
 
     /**
-     * Records that a listener was removed. The next SNI route change then deletes the counters of removed proxies. One
-     * such cleanup covers a whole configuration change, because listeners are always removed before routes.
+     * Makes the next change of an SNI route delete the counters of removed proxies. One pass is enough, because a
+     * configuration change removes all of its listeners before it removes any route.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;
     }
 
-    /** Deletes the counters of removed proxies, or a new proxy that reuses an ID after a restart would inherit them. */
+    /** Deletes the counters of removed proxies, so that a new proxy with the same ID does not inherit them. */
     void forgetOrphans() {
         if (!mayHaveOrphans) {
             return;

@@ -41,7 +41,7 @@ public final class SourceTable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param used supplies the address numbers that flows, listeners or targets still use; called only if none is free
+     * @param used supplies the numbers that flows, listeners or targets still use; called only when the table is full
      */
     public SourceTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> used) {
         this.sources = maps.apply(MapShape.SOURCES);

@@ -110,7 +110,7 @@ final class MapCopy {
         return (map.info().flags() & MapInfo.MMAPABLE) != 0 && map.valueSize() == Long.BYTES;
     }
 
-    /** Copies counters into a map that is not in use yet. Fields excluded in {@link #between} are not overwritten. */
+    /** Copies counters into a map that is not in use yet. Skipped fields keep their values in the destination. */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);

@@ -27,10 +27,10 @@ import java.util.function.Predicate;
  * directly. It sends commands to the new BPF programs, which insert and count the flows.
  *
  * <p>A first pass copies everything. Then the new programs replace the old ones (the "switch"). A second pass copies
- * the flows that were established during the first pass. It picks them by creation time, so that older flows that have
- * ended are not revived. Flows do not expire in the new maps during the copy, but may expire in old maps of another
- * version. Until the switch, packets update only the old maps, so the copy of a busy flow may miss its last second of
- * updates. An idle flow is copied exactly.
+ * the flows that began or closed in the meantime. It skips older established flows, so that it does not revive any that
+ * have ended since the switch. The copy of a busy flow may therefore miss its last second of updates.
+ *
+ * <p>Expiry is paused during the copy, except in old maps of another version (see {@link #closeEnded}).
  */
 final class Migration {
 
@@ -159,8 +159,8 @@ final class Migration {
     }
 
     /**
-     * Whether a flow has ended and need not be copied. The exception is a flow that an operator has deleted: it must be
-     * copied, so that the new data path keeps rejecting its packets.
+     * Whether a flow has ended and need not be copied. False for a flow that an operator has deleted, because the new
+     * data path must keep rejecting its packets.
      */
     private static boolean isForgotten(EarlierFlow flow) {
         return flow.state() == FlowState.REPLACED && (flow.flags() & FlowAbi.FLOW_DELETED) == 0;

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  */
 final class PairedFlows implements EarlierFlows {
 
-    /** If a client was active within this time, its established flow's reply entry is skipped, which saves a lookup. */
+    /** To save a lookup, an established flow's reply entry is not read if the client was active this recently. */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;
@@ -136,7 +136,7 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    replied ? number(value, "proxy") : 0, // reply entries store the ACK number's low bytes here
+                    replied ? number(value, "proxy") : 0, // in replies, "proxy" holds the ACK's low bytes
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),

@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * Matches the flow record layout of Weir's second release, written as name:size for each field. The fields that an
-     * upgrade copies are still at the same offsets today. The last byte was zero padding in builds without SNI routing.
+     * The fields of a flow record in Weir's second release, as name:size. The last one is "pad" (always 0) in builds
+     * without SNI routing. An upgrade can read this layout because the fields that it copies have not moved.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
@@ -62,8 +62,8 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     /**
-     * Whether the record has the layout of this build or of Weir's third release. This build only adds the field
-     * {@code probes}, which uses bits of the {@code owner} byte. An upgrade does not copy {@code probes}.
+     * Whether the record has the current layout. The layout of Weir's third release also counts: it lacks only the
+     * bit field {@code probes} in the {@code owner} byte, and an upgrade does not copy {@code probes}.
      */
     private static boolean isCurrentLayout(Layout record) {
         Layout current = FlowAbi.Flow.LAYOUT;

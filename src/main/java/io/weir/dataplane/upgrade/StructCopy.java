@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Converts a struct of an earlier ABI to the present one, field by field and by name. New fields are zero. */
+/** Converts a struct from an earlier ABI to the current ABI. Fields are matched by name, and new fields are zero. */
 final class StructCopy {
 
     private record Piece(long from, long to, long bytes) {}
@@ -57,7 +57,7 @@ final class StructCopy {
         return new StructCopy(pieces);
     }
 
-    /** Whether a resized field can be copied. It can if a little-endian integer became an integer or byte array. */
+    /** Whether the old field is a little-endian integer, and the new field is an integer or a byte array. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1

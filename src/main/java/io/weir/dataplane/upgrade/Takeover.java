@@ -29,31 +29,32 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Replaces the attached BPF programs with newly loaded ones. If some maps are new, flows are copied from the old set of
- * maps to a new set. If the process is killed after any step, the attached programs keep forwarding. The next start
- * finds the interrupted step from the directory names of the {@link MapSets}. Column 3 shows how it recovers.
+ * Replaces the attached BPF programs with newly loaded ones. If the new programs cannot reuse every pinned map, the
+ * flows are copied from the old set of maps to a new set. The steps are:
  *
  * <pre>
- * MADE       the new set is pinned, but nothing uses it         removes the new set
+ * MADE       the new set is pinned, but nothing uses it
  * COPIED     the flows are copied to the new set
- * ANNOUNCED  programs may now use the new set                   merges the flows of both sets (from here to COMPLETED)
+ * ANNOUNCED  programs may now use the new set
  * REPLACED   one hook's program was replaced
  * EXPIRY     the expiry timer runs on the new set
- * COMPLETED  the flows established during the switch are copied too
- * RETIRED    the old sets are no longer read                    removes the old sets
+ * COMPLETED  the flows established since the first copy are copied too
+ * RETIRED    the old sets are no longer read
  * ENFORCED   the new set is renamed to be the active set
  * TIDIED     the old sets are removed
  * </pre>
  *
- * Flow expiry is paused in both sets until RETIRED, because each set has its own counters and a flow could otherwise
- * expire twice, once in each set. The pause times out if RETIRED is never reached.
+ * If the process is killed after any step, the attached programs keep forwarding. The next start sees from the
+ * directory names of the {@link MapSets} how far the takeover got. If it stopped before ANNOUNCED, the new set is
+ * removed. If it stopped after RETIRED, the old sets are removed. In between, the flows of both sets are merged.
  *
- * A flow that the old programs establish after COPIED is missing from the new set until COMPLETED. Meanwhile, a
- * listener with a VIP creates the flow again from its next packet, and the flow's hash selects the same target.
+ * <p>Flow expiry is paused until RETIRED or a timeout, so that no flow expires in both sets and is counted twice.
+ * A flow established just after COPIED is missing from the new set until COMPLETED. If the flow's listener has a
+ * VIP, the next packet recreates the flow, and hashing selects the same target.
  */
 public final class Takeover implements AutoCloseable {
 
-    /** Pass 2 copies the flows opened since pass 1. It looks this much further back, because the BPF clock lags. */
+    /** Flows are copied in two passes. The second one looks back this much extra, because the BPF clock lags. */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -125,7 +126,7 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // This call loads the SNI program and creates its maps. A failure is ignored: it affects only SNI routes.
+            // Load the SNI program to create its maps. Ignore the returned error, which affects only SNI routes.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -210,8 +211,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Pauses flow expiry in the old and new maps. The pause times out, so renew it before each long step. Old maps with
-     * a different ABI are not paused, as they may not support it. Their flows keep expiring, and count in the old maps.
+     * Pauses flow expiry in the old and new maps. The pause times out, so call this again before each long step. Old
+     * maps with a different ABI may not support the pause, so their flows keep expiring.
      */
     private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
@@ -230,7 +231,7 @@ public final class Takeover implements AutoCloseable {
         }
     }
 
-    /** Returns the kernel's tick rate (HZ). If it is not stored yet, starts the expiry timer to read the jiffies. */
+    /** Returns the kernel's tick rate (HZ): the stored value if there is one, otherwise a new measurement. */
     private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
         if (adopted.contains(MapShape.EXPIRY)) {
             try (SettingsTable table =
@@ -276,8 +277,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Reduces the number of flows before a migration to a smaller table, by making the expiry timer treat the table as
-     * full. The timer then frees the records of deleted flows and of timed-out idle flows, which it normally keeps.
+     * Shrinks the number of flows so that they fit into a smaller table. Deleted and timed-out flows normally stay in
+     * the table until it is full. This method sets the high watermark to 0, so that the expiry timer frees them now.
      *
      * <p>Waits until at most {@code room} flows are left, the whole table was scanned, or 20 seconds have passed.
      */

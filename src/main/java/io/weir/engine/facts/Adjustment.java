@@ -26,7 +26,7 @@ import java.util.Set;
  * @param halfOpenShare the fraction of its weight that the target gets while its circuit is half-open
  * @param recoveryPercent the percentage of its weight that the target gets during slow start; otherwise 100
  * @param keepsDatagrams whether the target keeps its existing UDP clients while it is drained
- * @param doubt whether the target is only presumed unhealthy, due to a peer's report or a pending first check
+ * @param doubt why the target counts as unhealthy without having failed this node's checks; otherwise NONE
  */
 public record Adjustment(
         List<Exclusion> exclusions,

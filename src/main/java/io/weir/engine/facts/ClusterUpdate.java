@@ -13,7 +13,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Changes of the target state (health, circuits, drains and overrides) that the nodes of a cluster share.
+ * An update of the state that cluster nodes share about targets: health, circuit breakers, drains and overrides.
  *
  * @param self this node's id. The update can include state that this node reported itself
  * @param counts the number of connections that each peer still has to each drained target
@@ -47,7 +47,7 @@ public record ClusterUpdate(
         this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
     }
 
-    /** Creates an update that discards the peers' state of these kinds, because they are no longer shared. */
+    /** Creates an update for kinds of state that are no longer shared. It discards what peers reported for them. */
     public static ClusterUpdate without(NodeId self, Set<Kind> unshared) {
         return new ClusterUpdate(
                 self,

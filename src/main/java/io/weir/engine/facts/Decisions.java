@@ -39,7 +39,7 @@ public final class Decisions {
     /**
      * Lists the changes that this node has made to circuit breakers and to the drain state of targets.
      *
-     * @param before the earlier state. It includes the peers' updates, so that those do not count as local changes
+     * @param before the state after applying the peers' updates, but before this node's own changes
      */
     public static List<Decision> between(Conditions before, State after) {
         Conditions now = after.conditions();

@@ -74,8 +74,8 @@ public final class Failovers {
 
     /**
      * Adds each target of a group to {@code needed} if it must serve traffic, or to {@code replaced} if a backup serves
-     * in its place. A target that is in several groups of a proxy can end up in both sets. It then stays drained,
-     * because a drain applies to the whole proxy.
+     * in its place. If one group needs a target and another group has replaced it, the target stays drained, because a
+     * drain applies to all groups of the proxy.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {

@@ -31,8 +31,8 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // An empty change means that the target is no longer checked, so drop its result. An UNKNOWN result stays,
-            // because the target may have been added again and be waiting for its first check.
+            // An empty change means that the target's checks have stopped, so drop its result. But keep UNKNOWN: it may
+            // mean that the target has since been added again, and is waiting for its first check.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -142,8 +142,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is known to be down. A failure that only a peer has reported is ignored here. If it counted,
-     * this node's next passing check would look like a recovery, and would needlessly trigger slow start.
+     * Whether the target is certainly down. A peer's report does not count while this node has yet to verify it.
+     * Otherwise a false report would trigger a needless slow start at the next passing check.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

@@ -18,7 +18,7 @@ import java.util.Set;
  * @param links all interfaces, by name
  * @param paths the interface that leads to each target
  * @param names the addresses of host names
- * @param former addresses that each name had earlier. Their health and drain state is kept, in case they return
+ * @param former each name's earlier addresses. Weir keeps their health and drain state, in case DNS returns them again
  */
 public record Observed(
         Optional<Map<String, Event.Link>> links,

@@ -49,7 +49,7 @@ record PeerFacts(
         return new PeerFacts(draining, circuits, other);
     }
 
-    /** Returns the total number of connections that the peers still have to a drained target. */
+    /** Returns the total number of connections that the peers still have to a draining target. */
     long remaining(ProxyTarget target) {
         return connections(target).entrySet().stream()
                 .filter(entry -> draining.contains(entry.getKey()))

@@ -145,14 +145,14 @@ public record Image(
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
     /**
-     * The global settings of the data path, except for the generation counter, which is incremented automatically.
+     * The global settings of the data path. The generation counter is omitted, because it is incremented automatically.
      *
      * @param ranges one bit for each block of 1,024 ports that overlaps a listener's port range
      * @param hashKey the secret key of the hash that chooses a target
      * @param guarded the interfaces that drop packets addressed directly to a target instead of to a listener
      * @param maxConnections the connection limits of targets, by index
      * @param retiring the interfaces that have no listener left, but stay attached until their connections end. Each
-     *     value has the numbers of the proxies that used to listen there and still exist
+     *     maps to the ids of its former proxies that still exist
      */
     public record Parameters(
             Settings.Timeouts timeouts,

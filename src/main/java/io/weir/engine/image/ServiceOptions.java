@@ -45,7 +45,7 @@ public record ServiceOptions(
      */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The ClientHello timeout if silent clients are rejected. It is long, as browsers connect in advance. */
+    /** The wait for a ClientHello if a timeout rejects the client. It is long because browsers preconnect. */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
     /** Mirrors {@code enum service_flag} in bit order. Add flags only at the end, as maps outlive an upgrade. */

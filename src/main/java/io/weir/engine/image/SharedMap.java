@@ -42,7 +42,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return edit.done();
     }
 
-    /** Returns at least the entries of {@code map} that differ from {@code other}. Skips the pieces that both share. */
+    /** Returns the entries of {@code map} that differ from {@code other}. May also return some equal entries. */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();

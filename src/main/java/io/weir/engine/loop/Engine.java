@@ -58,11 +58,11 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Queues a command without blocking.
+     * Queues a command without blocking. The future yields the first snapshot after the change is installed.
      *
-     * @return a future for the first snapshot after the change is installed. It fails with {@link RefusedException},
-     *     and nothing has changed, if the command contradicts the state or the queue is full. It fails with {@link
-     *     DataplaneException} if the kernel refused a write, which the engine then retries.
+     * <p>If the command contradicts the state or the queue is full, nothing changes and the future fails with {@link
+     * RefusedException}. If the kernel refuses a write, the future fails with {@link DataplaneException}, and the
+     * engine retries the write.
      */
     public CompletableFuture<Snapshot> submit(Command command) {
         return mailbox.put(command);
@@ -151,7 +151,7 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            // Wake the threads that await a snapshot last, so that threads that await a command's result run first.
+            // Wake the threads in awaitAfter() only now, so that the callers of submit() get their results first.
             publisher.wake();
         }
         return taken;

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach or detach ({@code wanted} is empty for a detach). A different request skips the backoff. */
+    /** A failed attach, or a failed detach if {@code wanted} is empty. The backoff delays only identical retries. */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -48,8 +48,8 @@ final class Installer {
     }
 
     /**
-     * Refuses a proxy's first SNI route if the kernel cannot load the SNI programs, because the proxy would then stop
-     * accepting connections. At startup the check is skipped, or one such proxy would block all the others.
+     * Refuses to add a proxy's first SNI route if the kernel cannot load the SNI programs. The proxy would stop
+     * accepting connections. The configuration at startup is not checked, because refusing it would stop every proxy.
      *
      * @throws RefusedException if the change is refused
      */
@@ -93,7 +93,7 @@ final class Installer {
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // Skip this detach. An attach has failed, so the whole change may be rolled back.
+                // An attach has failed, so the change may be rolled back. Stay attached to the old interfaces.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }

@@ -26,7 +26,7 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    /** Starts collecting changes. {@code conditions} is the targets' state now, which {@link #send} compares with. */
+    /** Starts collecting changes. {@link #send} will report how the targets' state differs from {@code conditions}. */
     void begin(Conditions conditions) {
         checked.clear();
         failedChecks.clear();

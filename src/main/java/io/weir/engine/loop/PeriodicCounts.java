@@ -39,7 +39,7 @@ final class PeriodicCounts {
     /** The previous reading for circuit breakers, by target index. */
     private Map<Integer, Reading> previous = Map.of();
 
-    /** The ids that targets and proxies have in the BPF maps. Removed targets are included until their id is freed. */
+    /** The target indices and proxy ids in the BPF maps. A removed target is listed until its index is freed. */
     private record Numbers(Map<Integer, Endpoint> targets, Map<String, Integer> proxies) {
         static Numbers of(Optional<ImagePlan> plan) {
             return plan.map(ImagePlan::ids)
@@ -154,9 +154,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections whose proxy id is no longer in use, by target index. A proxy gets a new id when its
-     * listener changes, but its existing connections keep the old id. Their proxy is then unknown, so a drain of their
-     * target in any proxy must wait for them.
+     * Counts the connections that have an outdated proxy id, by target index. A proxy gets a new id when its listener
+     * changes, but its connections keep the old id. Such a connection could belong to any proxy, so every drain of its
+     * target must wait for it.
      */
     private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
@@ -190,7 +190,7 @@ final class PeriodicCounts {
         return new Event.Counted(totals, samples, remaining);
     }
 
-    /** Returns the growth of a target's counters, or zero if they were reset when a new target reused the index. */
+    /** Returns the growth of a target's counters. Zero if they decreased, as when a new target reuses the index. */
     private static Sample increase(Tally before, Tally after) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;

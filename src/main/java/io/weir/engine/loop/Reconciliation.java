@@ -108,8 +108,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies events to the state. Peers are later sent all changes since the last {@code peerUpdates.begin()}. Events
-     * from peers are applied before that call, so their changes are not echoed back.
+     * Applies events to the state. Events from peers come first. The second {@code begin()} then resets the tracking of
+     * changes, so that the peers' own changes are not sent back to them.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -171,7 +171,7 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            // Only the first batch may free the idle targets, because its commands may start to use them again.
+            // Free idle targets only in the first batch. After that batch, they may be in use again.
             Set<Integer> first = idle;
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
@@ -230,7 +230,7 @@ final class Reconciliation {
         return hookErrors;
     }
 
-    /** Whether to restore the previous configuration if these commands fail. False if there is no previous one. */
+    /** Whether a failure needs a rollback: true if one of the commands replaces an existing configuration. */
     private static boolean mustRollBack(List<PendingCommand> commands, State before) {
         return before.isComplete() && commands.stream().anyMatch(command -> command.event() instanceof Event.Replace);
     }
@@ -297,8 +297,8 @@ final class Reconciliation {
     }
 
     /**
-     * Selects the attach errors that make a command fail. An error is ignored if Weir needs the interface only to
-     * receive targets' replies. Attaching there is optional, because Weir can also translate a reply at egress.
+     * Returns the attach errors that make a command fail. Ignores interfaces that Weir chose by itself only to receive
+     * replies from targets. Those interfaces are optional, because Weir can also translate a reply at egress.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -18,10 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. If every
- * listener and route of a group changes to the same new targets, the group keeps its number, so one map write updates
- * them all. If only some change, their new targets get a new number. Rewriting the old group would briefly send the
- * clients of the unchanged listeners and routes to the wrong targets.
+ * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number.
+ *
+ * <p>If all users of a group switch to the same new group, the new group inherits the number, so one map write updates
+ * them all. If only some users switch, the new group gets a new number, so that the other users keep their targets.
  */
 final class GroupNumbers {
 
@@ -89,7 +89,7 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route moves from group {@code number} to {@code to}. Empty means it was deleted. */
+    /** Records that a listener or route leaves group {@code number}. {@code to} is its new group, if it has one. */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);
@@ -116,7 +116,7 @@ final class GroupNumbers {
         return slices;
     }
 
-    /** Frees the numbers of unused groups and numbers the new groups. Call this after all reference count changes. */
+    /** Frees the numbers of unused groups, and gives each new group a number. Call after all claims and releases. */
     void settle() {
         for (GroupKind kind : gone()) {
             freed.put(of(kind), now);

@@ -77,8 +77,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         for (int position = 0; position < group.targets().size(); position++) {
             Target target = group.targets().get(position);
             List<Endpoint> endpoints = TargetEndpoints.endpoints(target, state.observed());
-            // All addresses of a host name belong to one server. Tunnel across IP families (such as IPv4 in IPv6) only
-            // if that server has no address in the VIP's family.
+            // Tunnel across IP families (such as IPv4 in IPv6) only if the target has no address in the VIP's family.
+            // A target given by host name counts as one server, even if it has several addresses.
             if (vipFamily.isPresent()
                     && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
                 tunnelled.addAll(endpoints);

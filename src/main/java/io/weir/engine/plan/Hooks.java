@@ -50,7 +50,7 @@ public final class Hooks {
         return hooks;
     }
 
-    /** Maps each interface to attach to, even one that does not exist now, to the reasons for attaching. */
+    /** Returns the interfaces that Weir should attach to, each with its reasons. Some may not exist at the moment. */
     static Map<String, Set<Purpose>> purposes(State state, ReplyPaths replies) {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Desired desired = state.desired().orElseThrow();
@@ -71,9 +71,9 @@ public final class Hooks {
     }
 
     /**
-     * Returns the interfaces on which replies from targets arrive. The interface lo is needed only if a local target
-     * may reply to a source NAT address; other local replies are translated as they leave the host. A local target sees
-     * a source NAT address with IPv4/IPv6 translation, and in source NAT flows taken over from a peer.
+     * Returns the interfaces on which replies from targets arrive. A target on this host replies over lo only if its
+     * flow uses source NAT. That happens with IPv4/IPv6 translation, and in flows taken over from a peer. Without
+     * source NAT, lo is not needed, because the reply is translated as it leaves the host.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -81,7 +81,7 @@ public final class Hooks {
         if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A target on a loopback address gets no flows from peers. So lo is needed only for IPv4/IPv6 translation.
+        // Peers cannot reach a target on 127.0.0.1 or ::1, so it needs lo only for IPv4/IPv6 translation.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);

@@ -130,7 +130,7 @@ public record Ids(
     /**
      * A port that a listener uses or has used.
      *
-     * @param bits the port's {@link PortBits} flags, including the TARGET flags if a target uses the same port
+     * @param bits the {@link PortBits} flags, which show the protocols for which listeners and targets use the port
      * @param targets the indices of the targets that may have flows from this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */

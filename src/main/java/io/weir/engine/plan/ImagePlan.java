@@ -41,7 +41,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether the BPF maps ({@code installed}) match this plan, and so contain no IDs that the plan does not know. */
+    /** Whether the BPF maps ({@code installed}) match this plan. If they do, the plan knows every ID in them. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

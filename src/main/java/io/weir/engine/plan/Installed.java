@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * @param image the contents of the BPF maps. An id is not reused while it appears in these maps
  * @param idleTargets the indices of targets without flows
  * @param oldestFlows supplies the age of each proxy's oldest flow, by proxy id. Each call scans the flow table
- * @param checksRetiring whether to check now if interfaces that no longer have a listener still carry connections
+ * @param checksRetiring true to look for remaining connections on interfaces whose listeners were removed
  */
 public record Installed(
         Image image, Set<Integer> idleTargets, Supplier<Map<Integer, Duration>> oldestFlows, boolean checksRetiring) {

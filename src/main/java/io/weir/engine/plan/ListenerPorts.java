@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Updates the bitmap of listener ports. The data path looks up the flow of a client's packet only if the packet's
- * destination port is marked there. So a removed listener's ports stay marked while its former targets have flows.
+ * Updates the bitmap of listener ports. The data path ignores client packets to unmarked ports. To keep existing flows
+ * working, the ports of a removed listener stay marked until its targets have no flows left.
  */
 final class ListenerPorts {
 
@@ -111,9 +111,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges from the BPF maps after a restart. The maps store no ranges, only flags for
-     * each port and a mask of the 1,024-port blocks that overlap a range. So within those blocks, this method merges
-     * adjacent ports with equal flags into one range.
+     * Rebuilds the listeners' port ranges after a restart. The BPF maps store flags per port, so adjacent ports with
+     * equal flags are merged into one range. A range can start only in a block of ports that {@link #ranges} marked.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

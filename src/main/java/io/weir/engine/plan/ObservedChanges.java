@@ -88,7 +88,7 @@ public record ObservedChanges(
                 || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group()));
     }
 
-    /** Whether an interface change affects the proxy's listener. A listener with a VIP is never affected. */
+    /** Whether an interface change affects the proxy's listener. Only listeners without a fixed VIP are affected. */
     private boolean concernsListener(Proxy proxy) {
         Listen listen = proxy.listen();
         return listen.address().isEmpty()

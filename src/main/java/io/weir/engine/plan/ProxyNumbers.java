@@ -16,9 +16,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while the maps contain its listener. If its
- * interface disappears and returns, the proxy gets its old id back if that is free. A proxy whose listener changes gets
- * a new id. This lets the old listener keep its own routes, which are keyed by proxy id, until it is removed.
+ * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while its listener is in the maps. If the
+ * listener changes, the proxy gets a new id, because the old listener needs the routes under the old id until it is
+ * removed. If a proxy's interface disappears and returns, the proxy gets its old id back, provided the id is free.
  */
 final class ProxyNumbers {
 

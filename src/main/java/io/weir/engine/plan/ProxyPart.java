@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The BPF map entries computed for one proxy, cached for the next update of the maps. That update reuses the whole
- * object if the proxy is unaffected. Otherwise it reuses only the unchanged target groups and routes.
+ * The BPF map entries computed for one proxy. They are cached, so that the next update of the maps recomputes only the
+ * target groups and routes that have changed.
  *
  * @param listeners the map keys of the listeners; empty if the proxy's interface does not exist
  * @param defaultGroup the group for connections that match no route

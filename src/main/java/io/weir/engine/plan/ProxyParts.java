@@ -209,7 +209,7 @@ final class ProxyParts {
             return part;
         }
 
-        /** Plans a source route. If {@code sameKeys} is true, reuses the route map keys of the plan {@code last}. */
+        /** Plans a source route. {@code last} is its previous plan, whose map keys are kept if {@code sameKeys}. */
         private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
             List<Cidr> prefixes = state.observed().prefixes(route.source());
             List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
@@ -238,8 +238,8 @@ final class ProxyParts {
         }
 
         /**
-         * Plans a target group. {@code served} means that a listener or route uses the group; only then does it get
-         * Maglev tables. {@code same} means that {@code served} had the same value in the previous plan, {@code last}.
+         * @param same whether {@code served} is unchanged since the previous plan, {@code last}
+         * @param served whether a listener or route uses the group; an unused group gets no Maglev tables
          */
         private GroupPart group(
                 Group group,

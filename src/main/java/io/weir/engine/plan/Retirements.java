@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections. A
- * flow record does not name its interface, so a flow keeps an interface attached if two conditions hold. The flow began
- * before the interface lost its last listener. And the flow's proxy once listened there, or no longer exists.
+ * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
+ * Flows do not store their interface. A flow is assumed to use a retiring interface if it began before the last
+ * listener was removed, and belongs to a proxy that once listened there or has been deleted.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
@@ -109,7 +109,7 @@ public record Retirements(
                 .map(Map.Entry::getKey);
     }
 
-    /** Returns the BPF hooks that stay attached only for the connections of removed listeners, by interface name. */
+    /** Returns the BPF hook of each retiring interface, by interface name. */
     Map<String, Hook> hooks(State state) {
         Map<String, Hook> hooks = new HashMap<>();
         state.links().orElse(Map.of()).forEach((name, link) -> {

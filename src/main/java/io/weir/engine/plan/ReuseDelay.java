@@ -29,7 +29,7 @@ public final class ReuseDelay {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /** Returns the target indices that have been unused for the whole reuse delay. Flows may still refer to them. */
+    /** Returns the target indices whose reuse delay is over. Each must still wait until no flow refers to it. */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();

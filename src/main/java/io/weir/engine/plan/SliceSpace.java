@@ -22,7 +22,7 @@ final class SliceSpace {
     private final BitSet taken = new BitSet();
     private int used;
 
-    /** For each table size, where to resume searching. Until a slice is released, all earlier gaps are too small. */
+    /** For each table size, the offset where the last search ended. All gaps before that offset are too small. */
     private final Map<Integer, Integer> searched = new HashMap<>();
 
     SliceSpace copy() {

@@ -35,7 +35,7 @@ public final class TrialPlan {
         return shortage(desired, Map.of());
     }
 
-    /** Like {@link #shortage(Desired)}, but gives each host name one address. Empty if no host names are used. */
+    /** Like {@link #shortage(Desired)}, but counts each host name as one address. Empty if there are no names. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether the target is selected by a hash of the client's address alone. This also applies to a hashing proxy with
-     * a persistence table: a new client has no table entry yet, but its parallel connections must reach one target.
+     * Whether only the client's address is hashed to select a target. A proxy that hashes and has a persistence table
+     * needs this too, so that a client's parallel connections reach one target before the client is in the table.
      *
      * @param isPersistent whether the target group sets {@code :session-persistence}
      */

@@ -28,7 +28,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The size of the verifier log buffer (Linux 5.1's maximum). Kernels before 6.4 cut off a longer log's end. */
+    /** The verifier log size: the most that Linux 5.1 allows. Before Linux 6.4, a longer log loses its end. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =

@@ -29,7 +29,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
             boolean isReached = folders.stream().allMatch(Entry::othersEnter);
             return new FileAccess(
                     isReached && found.get().othersRead(),
-                    replaceable(folders(file.toAbsolutePath().normalize())) // check the unresolved path too
+                    replaceable(folders(file.toAbsolutePath().normalize())) // the path may contain symlinks
                             .or(() -> replaceable(folders))
                             .or(() -> Optional.of(real)
                                     .filter(_ -> isReached && found.get().othersWrite())));

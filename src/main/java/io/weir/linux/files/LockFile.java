@@ -119,10 +119,10 @@ public final class LockFile {
     }
 
     /**
-     * Finds the process that holds a lock. A line of /proc/locks looks like {@code 1: POSIX ADVISORY WRITE 4711
-     * 00:1a:123 99 99}, and ends with the pid, device:inode, first byte and last byte. This method compares the inode
-     * number but not the device. An untrusted process could fake a match by locking a file on another file system, so
-     * untrusted processes are ignored.
+     * Finds the process that holds a lock. Each line of /proc/locks ends with the pid, device:inode, first byte and
+     * last byte: {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
+     * The device is not compared, so a process could fake a match by locking the same inode number on another file
+     * system. Untrusted processes are therefore ignored.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

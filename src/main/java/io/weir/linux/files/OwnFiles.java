@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 
 /**
  * Creates, replaces, reads and removes files safely. Every method throws an {@link UntrustedFileException} if an
- * untrusted user could redirect the path to another file. A symlink is followed if a trusted user owns it. Examples are
- * /var/run and a symlink to a log directory that an operator has moved.
+ * untrusted user could redirect the path to another file. Symlinks that a trusted user owns, such as /var/run, are
+ * followed.
  */
 public final class OwnFiles {
 
@@ -267,8 +267,8 @@ public final class OwnFiles {
     }
 
     /**
-     * Removes group and world write permission from a directory, if this user owns it and untrusted users can write to
-     * it. A process with umask 0 may have created the directory with those permissions.
+     * Closes a directory to untrusted writers, by removing group and world write permission. Changes only a directory
+     * that this user owns. Needed because a process with umask 0 may have created the directory.
      */
     public static void close(Path path) throws IOException {
         narrow(Entry.of(existing(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));

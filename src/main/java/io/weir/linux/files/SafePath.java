@@ -89,8 +89,8 @@ final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // A regular file cannot redirect a path, so it may have any owner (logrotate changes owners). But if other
-        // users can write to its directory, its owner is checked like that of any other entry.
+        // Skip the owner check for a regular file in a directory that only trusted users can write to. Such a file
+        // cannot redirect the path, and logrotate may have changed its owner.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

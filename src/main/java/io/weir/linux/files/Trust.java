@@ -62,8 +62,8 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether the Weir service runs as this user, judging by the owner of /run/weir. Only root can set that owner, so a
-     * Weir command run by root trusts this user, and must keep the files it creates accessible to this user.
+     * Whether this user runs the Weir service, judging by the owner of /run/weir. The owner can be trusted, because
+     * only root can set it. Files that root creates for the service must stay accessible to this user.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

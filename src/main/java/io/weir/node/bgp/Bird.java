@@ -37,7 +37,7 @@ public final class Bird {
     private static final int TIMEOUT_SECONDS = 2;
     private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
 
-    /** Matches the start of a protocol's entry in BIRD's output, where all other lines of an entry are indented. */
+    /** Matches the start of an unindented line. In BIRD's output, such a line begins the next protocol's entry. */
     private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
 
     /** The prefix of a route, at the start of a line. */

@@ -18,7 +18,7 @@ public final class SourcePrefixes {
 
     private SourcePrefixes() {}
 
-    /** Returns the BGP prefixes: host routes to NAT source addresses in {@code :source-networks}, then the networks. */
+    /** Returns a host route for each NAT source address inside {@code :source-networks}, followed by those networks. */
     public static List<Cidr> of(Desired desired) {
         Settings settings = desired.settings();
         if (settings.sourceNetworks().isEmpty()) {

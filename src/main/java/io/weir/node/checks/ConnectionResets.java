@@ -42,7 +42,7 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The connection count of each failed or removed target at the last scan. If it rises, flows are rescanned. */
+    /** How many connections each failed or removed target had at the last check. An increase triggers another reset. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
     /** The failed targets that, at the previous check, still got new connections because no target was healthy. */
@@ -89,8 +89,8 @@ public final class ConnectionResets {
         serving.keySet().stream()
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
-        // If all targets have failed, they still get new connections as a last resort. A target in that state is
-        // "serving". Do not reset its connections until a healthy target is available again.
+        // Reset a target's connections when it fails, and again if it gains connections later. If no target is healthy,
+        // failed targets keep serving as a last resort. Postpone any further reset until they stop serving.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)

@@ -56,8 +56,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // Report an unhealthy target again if the engine has the wrong cause (local fault or target failure). The cause
-        // may have changed, or may have been lost in a restart, because the state file does not store it.
+        // The engine tracks whether a target is unhealthy because of a fault on this host. Correct that flag if it is
+        // out of date: the cause may have changed, and the flag does not survive a restart.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

@@ -103,7 +103,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Starts resolving the targets' host names periodically, and caches the addresses of source routes' hosts. */
+    /** Sets the target host names to resolve periodically. Also caches the addresses of hosts in source routes. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Map<String, Duration> hosts = refreshIntervals(
                 proxies.stream().flatMap(status -> status.proxy().names()));
@@ -137,7 +137,7 @@ final class NameLookups implements AutoCloseable {
             results.tell(status);
         }
 
-        /** Sends the name's last known addresses to the engine, which lacks them if they came from the cache file. */
+        /** Reports the last known addresses. They may come from the cache file, which the engine does not read. */
         @Override
         public void failed(NameStatus status) {
             if (!status.isUnresolved()) {

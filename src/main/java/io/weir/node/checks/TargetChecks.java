@@ -83,7 +83,7 @@ final class TargetChecks implements AutoCloseable {
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         // Most updates only change a target's health, so the list of checks can usually be reused.
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot) ? configured : probes(snapshot.proxies(), settings);
-        probes = probes.equals(configured) ? configured : probes; // equals() below is fast on the same instance
+        probes = probes.equals(configured) ? configured : probes; // reuse the old map to speed up later equals()
         Set<ProxyTarget> absent = new HashSet<>(remembered);
         if (!absent.isEmpty() && !settings.control().health().enabled()) {
             Set<String> checked =
@@ -102,8 +102,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Whether the current health checks can be reused. The configuration must be unchanged. So must the status of every
-     * proxy that has host names as targets, because their addresses may have changed.
+     * Whether the current health checks can be reused. They must be rebuilt if the configuration has changed, or if a
+     * proxy with host names as targets has a new status, which may include new addresses.
      */
     private boolean hasSameChecks(Snapshot snapshot) {
         List<ProxyStatus> after = snapshot.proxies();
@@ -135,8 +135,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Selects the targets that this node checks. It leaves a target to the peers that are assigned to check it, as long
-     * as it considers the target healthy and no peer reports a failed check.
+     * Selects the targets that this node checks. A target that is assigned to peers is skipped, but only while its
+     * status is healthy and no peer reports a failed check.
      */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
         Map<ProxyTarget, Set<NodeId>> shared = checkedByPeers;
@@ -144,7 +144,7 @@ final class TargetChecks implements AutoCloseable {
         shared.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
-            prober.setTargets(remaining, absent, results::status); // this also stops the reports for all other targets
+            prober.setTargets(remaining, absent, results::status); // also stops checking all other targets
         }
     }
 

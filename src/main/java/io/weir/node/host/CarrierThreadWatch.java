@@ -50,13 +50,13 @@ public final class CarrierThreadWatch {
     private void addCarriers() {
         int size = carriers.getPoolSize();
         int busy = carriers.getMountedVirtualThreadCount();
-        // If fewer carriers are busy than the normal parallelism, the cause is a lack of CPU time, not a deadlock.
+        // A deadlock blocks every carrier. If one is free, the stall was only a lack of CPU time.
         if (busy < normalParallelism || busy >= MAX_CARRIERS) {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a new carrier thread only when a submitted task finds the scheduler's queue empty or makes it
-        // full. The probe task from check() is still queued, so the only option is to fill the queue with no-op tasks.
+        // Submit no-op tasks until the JDK starts a carrier. It starts one only if the task queue was empty or becomes
+        // full. The queue is not empty, because the task from check() is still waiting, so we have to fill it.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes both endpoints of a TCP connection with empty segments that have wrong sequence numbers. An endpoint answers
- * with a correct ACK if it knows the connection (RFC 9293, section 3.10.7.4), and otherwise with an RST. {@code
- * bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers. The probes are unrelated to health checks and to
- * {@code bpf/mode/proxy_guard.h}.
+ * Asks the client and the target whether a TCP connection still exists. Each gets a probe: an empty segment with a
+ * wrong sequence number. An endpoint that knows the connection answers with an ACK (RFC 9293, section 3.10.7.4).
+ * Otherwise it answers with an RST. {@code bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers. These probes
+ * are unrelated to health checks and to {@code bpf/mode/proxy_guard.h}.
  *
- * <p>NATs and stateful firewalls drop an out-of-window ACK, but pass what looks like a retransmitted handshake. So the
- * client gets a SYN-ACK. The target normally gets an ACK, because a SYN could open a new connection that lacks the
- * PROXY header. The target gets a SYN only when Weir is aborting the connection.
+ * <p>The probe to the client is a SYN-ACK. NATs and firewalls pass it as a retransmission, but would drop an
+ * out-of-window ACK. The probe to the target is an ACK, because a SYN could open a new connection that lacks the PROXY
+ * header. As an exception, the target gets a SYN when Weir is aborting the connection.
  */
 public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);

@@ -113,7 +113,7 @@ final class Firewall {
         return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.has(family));
     }
 
-    /** Evaluates a base chain with its policy. Returns {@code wanted} only if that outcome is certain. */
+    /** Evaluates a base chain. Its policy applies if no rule decides. Returns {@code wanted} only if it is certain. */
     private Outcome evaluate(JsonNode chain, FirewallPacket packet, Outcome wanted) {
         Outcome outcome = new FirewallWalk(rules, packet, wanted)
                 .through(key(chain, chain.path("name").asText()), 0);

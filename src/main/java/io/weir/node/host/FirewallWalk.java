@@ -96,8 +96,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     }
 
     /**
-     * Applies a rule's verdict. If the rule may or may not match, the {@code wanted} outcome must hold either way. So
-     * if the verdict gives another outcome, the result is UNSURE. Otherwise the next rule decides.
+     * Applies a rule's verdict. Returns empty to continue with the next rule. If it is unknown whether the rule
+     * matches, a verdict that gives the {@code wanted} outcome is skipped, and any other outcome becomes UNSURE.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

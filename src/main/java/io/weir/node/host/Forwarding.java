@@ -40,8 +40,8 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Returns one problem for each forwarding sysctl that is off. The sysctl of a stacked device, such as a macvlan,
-     * does not affect the node's readiness, because the data path forwards most packets before they reach the device.
+     * Returns an outage for each forwarding sysctl that is off. An outage on a stacked device, such as a macvlan,
+     * leaves the node ready, because the data path forwards most packets before they reach that device.
      *
      * @param families the address families of the targets on other hosts
      */

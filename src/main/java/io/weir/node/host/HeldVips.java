@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 /**
  * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
  *
- * <p>The result is based on the addresses of the interfaces, because keepalived's last report may be stale. No address
- * counts as a VIP if keepalived is not running and has either reported STOP or never reported at all.
+ * <p>It reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale. It finds no
+ * VIPs if keepalived is not running and every reported role, if any, is STOP.
  */
 public final class HeldVips {
 
@@ -38,8 +38,8 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Returns the VIPs that are assigned to this host, taking the listeners' addresses from the pinned BPF maps. If the
-     * addresses are unknown, returns the names of the VRRP instances for which this host is the master.
+     * Returns the listeners' VIPs that are assigned to this host. The listeners are read from the pinned BPF maps. If
+     * their VIPs are unknown, names the VRRP instances in which this host is the master instead.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -79,7 +79,7 @@ public final class HeldVips {
                         .toList();
     }
 
-    /** Returns the listeners' addresses: an empty set if the BPF maps are unreadable, and no set if they are absent. */
+    /** Returns the listeners' addresses, if BPF maps are pinned. The set is empty if the maps cannot be read. */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);
@@ -140,7 +140,7 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** Returns the VIPs in keepalived's configuration. Empty if keepalived is down or the list may be incomplete. */
+    /** Returns the VIPs that keepalived moves between hosts. Empty if it is down or the list may be incomplete. */
     static Optional<Set<IpAddress>> moving() {
         return keepalived()
                 .map(HeldVips::fileOf)

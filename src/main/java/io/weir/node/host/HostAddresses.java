@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * A snapshot of this host's addresses.
  *
  * @param all the addresses of all interfaces
- * @param ethernet the addresses on Ethernet links, with their interfaces; excludes {@code lo}, dummies and tunnels
+ * @param ethernet the addresses of Ethernet interfaces, each with its interface name; no loopback, dummy or tunnel
  * @param networks the networks of the Ethernet addresses
  */
 public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet, Set<Cidr> networks) {

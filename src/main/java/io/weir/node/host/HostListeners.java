@@ -51,8 +51,8 @@ public final class HostListeners {
     }
 
     /**
-     * If a proxy translates between IPv4 and IPv6, restores all of its VIPs in each copy that {@link #resolved} made.
-     * The VIPs must be checked together, because one VIP can be the NAT source address for the clients of another VIP.
+     * Undoes the split by VIP ({@link #resolved}) for proxies that translate between IPv4 and IPv6. Such a proxy must
+     * be checked as a whole, because it can use one VIP as the NAT source address for the clients of another VIP.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         return resolved

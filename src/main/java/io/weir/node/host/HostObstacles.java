@@ -97,7 +97,7 @@ public final class HostObstacles {
         return concat(Finding.of(Finding.Level.PROBLEM, forwardingOff), check.obstacles(attached::contains));
     }
 
-    /** Lists the host settings that block a running node's traffic, except those reported elsewhere. Never throws. */
+    /** Lists the host settings that block a running node's traffic, except disabled IP forwarding. Never throws. */
     public static List<String> of(Snapshot snapshot) {
         return describe(() -> running(snapshot).obstacles(attached(snapshot)::contains));
     }

@@ -27,8 +27,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to poll the engine for new targets. Until a poll has found the interface that leads to a new target,
-     * the data path handles the target's replies at TC egress instead of at ingress.
+     * How often to look for new targets and report their interfaces. While a target's interface is unknown, the data
+     * path still translates its replies, but at TC egress instead of at ingress.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -51,7 +51,7 @@ public final class HostWatch implements AutoCloseable {
     private Map<Integer, Endpoint> polledTargets = Map.of();
     private int polls;
 
-    /** @param reported a non-blocking callback that gets the current targets whenever the engine is sent an update */
+    /** @param reported called with the current targets after each report to the engine; must not block */
     public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> reported) {
         this.engine = engine;
         this.host = host;
@@ -132,8 +132,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive. For a target on this host, that is lo. Targets on
-     * loopback addresses are omitted, because no peer can have a connection to them.
+     * Returns the interface on which each target's replies arrive, which is "lo" for a target on this host. Targets
+     * such as 127.0.0.1 are omitted: other nodes cannot reach them, so their replies never belong to a peer's flow.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

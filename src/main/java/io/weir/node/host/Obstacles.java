@@ -125,7 +125,7 @@ public final class Obstacles {
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
-    /** Describes a remote target's replies. The requests bypass conntrack, so it classifies TCP replies as invalid. */
+    /** Describes a remote target's replies. Conntrack never sees the requests, so it marks TCP replies as invalid. */
     private static RequiredTraffic fromRemoteTarget(String via, Listen listen, String to, Endpoint target) {
         return new RequiredTraffic(
                 "the replies of the target " + target + ", which the data path does not handle on " + via,

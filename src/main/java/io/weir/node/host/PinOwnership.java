@@ -19,7 +19,7 @@ public final class PinOwnership {
         this.isNew = isEmpty(path);
     }
 
-    /** Whether the pin directory is missing or empty. Root may have created it in advance for the service. */
+    /** Whether the pin directory is missing or empty. It is empty if root has only prepared it for the service. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);
@@ -41,7 +41,7 @@ public final class PinOwnership {
         return !isNew;
     }
 
-    /** Releases the pin path. If {@code detach} is true, removes the data path; otherwise it keeps forwarding. */
+    /** Unlocks the pin directory. The data path keeps forwarding, unless {@code detach} is true. */
     public void release(boolean detach) {
         try {
             if (detach && Files.exists(path)) {
@@ -52,7 +52,7 @@ public final class PinOwnership {
         }
     }
 
-    /** Releases the pin path after a failed start, and removes the data path if it did not exist before. */
+    /** Unlocks the pin directory after a failed start. Removes the data path if this start created it. */
     public void undoStart() {
         release(isNew);
     }

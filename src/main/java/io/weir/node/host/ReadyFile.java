@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
  * the reason. The VRRP daemon reads it every second with the script {@code weir-ready}, which starts no JVM. The file
  * stays when the Java process stops or crashes, because the BPF data path keeps forwarding.
  *
- * <p>The host is ready if the data path is attached to all listeners' interfaces and has received the peers'
- * connections. That sync is needed once after the data path is loaded, not after each process restart. The host is not
- * ready in standby, or while it can serve no client, for example because IP forwarding is off.
+ * <p>The host is ready once the data path is attached to every listening interface and has synced connections from the
+ * peers. Only a newly loaded data path needs this sync; a process restart does not. The host is not ready in standby,
+ * or while it can serve no client, for example because IP forwarding is off.
  */
 public final class ReadyFile implements AutoCloseable {
 
@@ -70,8 +70,8 @@ public final class ReadyFile implements AutoCloseable {
 
     /**
      * Removes a leftover ready file if no data path is attached. Call this before attaching. Otherwise the script
-     * {@code weir-ready} would find the new BPF links and the old "ready", and report readiness too early. For example,
-     * installing the Debian package leaves such a file: it starts a node without proxies, which is ready at once.
+     * {@code weir-ready} would find the new BPF links and the old "ready", and report readiness too early. A leftover
+     * file is common: the Debian package starts a node without proxies, and that node writes "ready" at once.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

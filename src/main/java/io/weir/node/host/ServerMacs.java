@@ -15,9 +15,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Finds the MAC addresses of remote servers, for direct server return without a tunnel. A remote server may run its own
- * load balancer, which forwards frames to a server on this host. The data path must not balance those frames again, and
- * recognizes them by their source MAC. {@link NextHopWatch} keeps the servers' neighbour entries resolved.
+ * Keeps a frame from being balanced twice in direct server return without a tunnel. When two hosts each run both a load
+ * balancer and a server, one host can receive frames that the other has already balanced. The data path recognizes
+ * these frames by their source MAC, so this class gives it the MACs of the remote servers. It reads them from the
+ * neighbour table, which {@link NextHopWatch} keeps up to date.
  */
 public final class ServerMacs {
 

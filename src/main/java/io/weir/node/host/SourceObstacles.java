@@ -169,8 +169,8 @@ record SourceObstacles(
     }
 
     /**
-     * Warns if the {@code :source-networks} prefix of this NAT source address overlaps a directly connected network.
-     * Hosts on the connected network would send their replies directly instead of through a router.
+     * Warns if the address is in a {@code :source-networks} prefix that overlaps one of this host's subnets. Targets in
+     * that subnet would look for the address on their own link, instead of sending their replies to the router.
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()
@@ -185,8 +185,8 @@ record SourceObstacles(
     }
 
     /**
-     * Warns if a target runs on this host, but the source NAT address is not assigned to this host. The target's
-     * replies would then leave through the router. That fails, because the data path expects them on loopback.
+     * Warns if a target runs on this host, but this host does not have the source NAT address. The target's replies to
+     * that address would go out to the router, while the data path expects them on the loopback interface.
      */
     private Stream<String> repliesLeaveHost(Proxy proxy, Set<Endpoint> targets) {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

@@ -77,7 +77,7 @@ public final class SourceUses {
                 .toList();
     }
 
-    /** Returns the families of the targets that receive translated traffic: IPv4 from IPv6 clients, or the reverse. */
+    /** Returns the target address families (IPv4, IPv6) to which the proxy sends clients of the other family. */
     static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
         List<IpAddress> vips = proxy.listen().addresses();
         return Stream.of(Family.values())
@@ -120,7 +120,7 @@ public final class SourceUses {
                 proxy.listen().address().isEmpty() && route.get().network().isPresent()
                         ? Stream.of(asVip, asHost)
                         : Stream.of(vip.isPresent() ? asVip : asHost);
-        // With IPv4/IPv6 translation, the source is either the first VIP of the target's family or a host address.
+        // IPv4/IPv6 translation uses the first VIP of the target's family, but only if it is in the target's subnet.
         boolean isFirstVip = proxy.listen().addresses().stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

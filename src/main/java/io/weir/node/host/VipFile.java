@@ -47,7 +47,7 @@ public final class VipFile {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** The lines must be equal on all nodes, so this ignores /32 and /128 networks: only the VRRP master has them. */
+    /** Builds the same lines on every node. Ignores /32 and /128 networks, which only the VRRP master has. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->

@@ -19,18 +19,18 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lists the unordered flow table in sorted pages. Scanning the table for every page would take quadratic time. So the
- * request for the second page sorts the keys of the remaining connections and caches them as a {@link Listing}. Each
- * page then looks up the current state of its keys. If the cached listing has expired, the table is scanned again.
+ * Lists the unordered flow table in sorted pages. Scanning the table for every page would take quadratic time, so from
+ * the second page on, a {@link Listing} caches the sorted keys of the remaining connections. Each page takes the next
+ * keys and reads their flows from the table. If the listing has expired, the table is scanned again.
  */
 final class ConnectionPages {
 
-    /** How many connection keys a query's first table scan may buffer (41 MB). Rescans buffer 4 times as many. */
+    /** The maximum number of keys (41 MB) that a listing buffers in its first scan. Later scans buffer 4 times that. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
 
-    /** The maximum number of cached paginated queries. The least recently used query is dropped first. */
+    /** The maximum number of cached listings. The least recently used one is dropped first. */
     private static final int MAX_LISTINGS = 4;
 
     private static final Duration IDLE = Duration.ofSeconds(30);

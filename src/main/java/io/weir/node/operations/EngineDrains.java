@@ -42,7 +42,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         return ended.minimalCompletionStage();
     }
 
-    /** Rounds a drain timeout up to 1 ms, because 0 marks the automatic drain of a target replaced by a backup. */
+    /** Raises a drain timeout to at least 1 ms. A timeout of 0 is reserved for drains that Weir starts itself. */
     private static Duration aboveZero(Duration timeout) {
         return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
     }

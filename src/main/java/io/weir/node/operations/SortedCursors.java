@@ -13,16 +13,16 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * An off-heap merge sort of connection keys, called cursors. Small batches are sorted on the heap and then copied to
- * native memory. When the capacity is reached, only the half that sorts first is kept. Add all cursors before taking
- * any. Not thread-safe.
+ * Sorts cursors, which identify connections, with little heap memory. Small batches are sorted, stored in native
+ * memory, and merged by {@link #take}. When the capacity is reached, the larger half of the cursors is dropped. Add all
+ * cursors before taking any. Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
 
-    /** The number of connection keys that are sorted in one batch (a run). A batch fits in a CPU core's cache. */
+    /** The number of cursors that are sorted in one batch (a run). A batch fits in a CPU core's cache. */
     private static final int RUN = 2048;
 
-    /** The size of an encoded connection key: the client and the VIP (family, address, port), and the protocol. */
+    /** The size of a stored cursor: family, address and port for both client and VIP, plus the protocol. */
     private static final int BYTES = 2 * (1 + 16 + 2) + 1;
 
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
@@ -34,10 +34,10 @@ final class SortedCursors implements AutoCloseable {
     private Queue<Run> runs = new PriorityQueue<>();
     private int size;
 
-    /** Once the capacity was reached and the largest cursors were dropped, new cursors must be below this bound. */
+    /** New cursors are kept only if they are below this bound. Empty until the capacity is first exceeded. */
     private Optional<Cursor> bound = Optional.empty();
 
-    /** A sorted sequence of connection keys. {@code head} is the smallest key; {@code rest} has the others as bytes. */
+    /** A sorted batch of cursors. {@code head} is the smallest; {@code rest} has the others as bytes. */
     private record Run(Cursor head, ByteBuffer rest) implements Comparable<Run> {
         @Override
         public int compareTo(Run other) {

@@ -155,7 +155,7 @@ public final class ClusterService implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableSet())));
     }
 
-    /** The observer that passes opened and closed flows to replication; empty if flows are not replicated. */
+    /** Returns a callback that tells replication about opened and closed flows; empty if replication is disabled. */
     public Optional<FlowStream.Observer> observer() {
         return flows.map(FlowEventAdapter::new);
     }
@@ -196,7 +196,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** Sets a non-blocking supplier of whether this node is unable to take a VIP. Its result is sent to the peers. */
+    /** Sets the check that tells peers whether this node is out, meaning unable to take a VIP. It must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -340,9 +340,9 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Gives each node its own share of the source NAT ports, in node id order. Otherwise, after a failover, a node
-     * could pick a port that an unreplicated connection of its dead peer still uses. The shares are not recomputed when
-     * a node leaves, because the targets still have connections from that node's ports.
+     * Gives each node its own share of the source NAT ports, in node id order. This keeps a node from picking a port
+     * that a failed peer was using for a connection that was never replicated. The shares stay the same when a node
+     * leaves, because the targets still have connections from that node's ports.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

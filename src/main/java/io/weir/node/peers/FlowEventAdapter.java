@@ -24,7 +24,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                 record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
                         .ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed -> {
-                // Send the idle time, so that a peer can tell an idle timeout from a deletion by an operator.
+                // If Weir has ended a TCP flow, send its idle time. It tells peers whether the cause was
+                // :on-idle :reset or an operator.
                 Optional<Duration> idleIfDeleted =
                         raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP
                                 ? Optional.of(end.idle())

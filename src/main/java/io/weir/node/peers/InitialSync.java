@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether a starting node has received its peers' state. The node takes no VIP until then. The node gives up
- * waiting if replicated connections stop arriving. This timeout does not apply while the node is excluded from the
- * cluster. Once complete, the sync stays complete, even when more peers join.
+ * Keeps a starting node from taking a VIP until it has received its peers' state. The wait also ends if the peers stop
+ * sending connections, but never while the node is excluded from the cluster. The node waits only once, even if more
+ * peers join later.
  */
 public final class InitialSync {
 

@@ -20,9 +20,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The allow and deny lists whose files on this node differ from the active lists. The cluster's configuration stores a
- * copy of each list, so a file is needed only on the node where the operator edits it. Other nodes ignore their
- * outdated files. A missing file never fails a reload, because a rebuilt host has only the stored copy.
+ * The allow and deny lists whose files have changed on this node. The cluster's configuration stores a copy of each
+ * list, so only the node where the operator edits a list needs its file. An outdated file on another node is ignored.
+ * If a file is missing, for example on a rebuilt host, the stored copy stays active and the reload succeeds.
  *
  * @param changed the new content, by file
  * @param ignored a warning for each changed file that is ignored, and for each loaded file that has disappeared
@@ -38,8 +38,7 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
      * @param text the text of the running configuration revision
      * @param directory the only directory from which files may be read
      * @param self the name of this node
-     * @throws ConfigException if a file is unreadable or invalid. A bad file is ignored instead if another node has
-     *     loaded a newer version of it
+     * @throws ConfigException if a file is unreadable or invalid, unless another node has loaded a newer version of it
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");

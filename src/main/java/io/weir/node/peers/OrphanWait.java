@@ -7,8 +7,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait until it has received all orphans from its peers. An orphan is a replicated connection
- * whose owner node is absent. The peers are polled in the background. Not thread-safe.
+ * Makes a starting node wait while its peers hold orphans: connections that were replicated from a node that is now
+ * down. The starting node cannot receive an orphan until that node returns or another node takes the orphan over.
+ * The peers are polled in the background. Not thread-safe.
  */
 final class OrphanWait {
 

@@ -45,8 +45,8 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * Finds a peer that holds replicated connections of a third node, which is dead or restarting. This node lacks
-     * those connections. It receives them only when the third node returns, or when other nodes take them over.
+     * Finds a peer that has connections which this node lacks, because they came from a third node that is now dead or
+     * restarting. This node will get them only when the third node returns, or when another node takes them over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

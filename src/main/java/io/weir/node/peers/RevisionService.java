@@ -138,8 +138,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
             }
             if (draft.confirmSeconds() > 0) {
-                // An unconfirmed change is rolled back to the current revision, so check that this revision is
-                // readable.
+                // Check that the current revision is readable, because it is restored if the change is not confirmed.
                 read(Optional.of(history.head()
                         .orElseThrow(
                                 () -> refused("the first revision has no predecessor to roll back to: omit --confirm"))
@@ -336,8 +335,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /**
-     * Rolls all nodes back to the revision {@code parent}, then always throws to report that {@code failed} did not
-     * run. If {@code parent} was applied with {@code --confirm}, its confirmation timer starts again.
+     * Undoes a failed revision by rolling all nodes back to its parent. Always throws, to report the failure. If the
+     * parent was applied with {@code --confirm}, its confirmation timer starts again.
      */
     private void revert(Header failed, Header parent, String failures) {
         try {

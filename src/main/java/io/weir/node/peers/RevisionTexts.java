@@ -41,8 +41,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     /**
-     * Decodes an allow or deny list, only to detect corruption. A running node does not decode a list that has the same
-     * checksum as the list in use. So without this check, corruption could go unnoticed until a restart.
+     * Throws if an allow or deny list is corrupt. Without this check, corruption could go unnoticed until a restart,
+     * because a running node skips decoding a list whose checksum is unchanged.
      */
     private static void requireIntact(StoredList list, String name) {
         try {

@@ -16,9 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves the node's allow and deny lists for the next start, in the format of {@link StoredList}. Normally the lists are
- * part of the stored configuration revision (a saved version of the cluster's configuration). This file is needed only
- * if revisions are disabled, or if an older Weir version wrote the revision without the lists.
+ * Saves the node's allow and deny lists for the next start, in the format of {@link StoredList}. This file is needed
+ * only if no saved configuration revision has the lists: revisions are disabled, or an older Weir version wrote them.
  */
 public record StoredClientLists(Path file) {
 

@@ -120,9 +120,9 @@ public record StoredRevisions(
     }
 
     /**
-     * Throws if the node would start with an older configuration revision than the one it last ran. The {@link
-     * RunRecord} file names that revision. If the file is missing, a damaged revision newer than {@code start} is
-     * assumed to have run. If the file is unreadable, any revision is accepted, but starting with none is not.
+     * Throws if {@code start} is older than the revision that ran last, which {@code record} names. If the record is
+     * missing, throws if a revision newer than {@code start} is damaged, because that revision may have run. If the
+     * record is unreadable, throws if there is no revision to start with.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

@@ -72,8 +72,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, by proxy number. For a VIP outside the local subnets, the VRRP instance
-     * is unknown. This node is assumed to hold such a VIP if it is the master of at least one instance.
+     * Returns the VIPs that other nodes hold, by proxy number. A VIP outside the local subnets cannot be matched to a
+     * VRRP instance. Such a VIP is returned only if this node is not the master of any instance.
      */
     private static Map<Integer, IpAddress> foreignVips(
             Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
@@ -95,10 +95,9 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs of other nodes whose traffic passed through this node since the last poll. Packets are counted
-     * per target, not per VIP. So the packets of a target are ignored if it also serves one of this node's VIPs.
-     * Replies from a target on this host are ignored too, because they pass through this node even when it is the
-     * backup.
+     * Returns the VIPs in {@code foreign} for which this node has forwarded traffic since the last poll. Ignores the
+     * packets of a target that also serves one of this node's own VIPs, because packets are counted per target, not per
+     * VIP. Also ignores replies from a target that runs on this node, because they pass through even a backup node.
      */
     private Set<IpAddress> busy(Map<Integer, IpAddress> foreign, IntPredicate isLocal) {
         Map<Place, Connections> connections = counts.connections();

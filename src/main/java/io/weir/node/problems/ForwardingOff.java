@@ -43,8 +43,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a message if disabled IP forwarding breaks every proxy. The node then gives up its VIPs. If some proxies
-     * still work, the node keeps its VIPs, because the peer may have forwarding disabled too and be no better.
+     * Returns a message if no proxy works because IP forwarding is disabled. The message makes the node give up its
+     * VIPs. A partial failure returns empty, because the peer that would take the VIPs may have the same problem.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

@@ -22,14 +22,13 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds VIPs that should be assigned to this host but are not. The data path works without the address, but the kernel
- * must answer ARP for an on-link VIP. A routed VIP needs no address, and a VRRP backup should not have the VIPs.
- * Whether an absent VIP is reported depends on the host's role:
+ * Finds VIPs that should be assigned to this host but are not. The kernel answers ARP for an on-link VIP only if the
+ * VIP is assigned. Routed VIPs and the data path need no assignment. What is reported depends on the host's VRRP role:
  * <ul>
- * <li>The host is VRRP master or has no failover peer: a VIP that it already held in this role is reported as lost,
- *     which makes the node not ready. Any other absent VIP is reported as missing, if it is on-link.
+ * <li>Master, or no failover peer: if the host had the VIP earlier in this role, the VIP is reported as lost, and the
+ *     node becomes not ready. Otherwise an on-link VIP is reported as missing.
  * <li>Unknown role: an on-link VIP is reported as missing if no other host answers for it.
- * <li>Any other role: nothing is reported, because the VIP belongs on another host.
+ * <li>Any other role, such as backup: nothing is reported, because the VIP belongs on another host.
  * </ul>
  */
 public final class MissingVips {

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls each problem detector once a second. A problem is reported once it has lasted for the delay
- * {@link Kind#patience}, and is cleared when the detector no longer finds it. Both events are logged.
+ * Polls each problem detector once a second. A problem is reported once it has lasted as long as
+ * {@link Kind#patience} says, and is cleared when the detector no longer finds it. Both events are logged.
  */
 public final class OutageWatch implements AutoCloseable {
 
@@ -39,7 +39,7 @@ public final class OutageWatch implements AutoCloseable {
     /** A problem detector and the results of its last poll. The key of {@code seen} is {@link Outage#subject}. */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
 
-    /** A problem, first detected at {@code first} (nanoseconds). It "has begun" once it is old enough to report. */
+    /** A problem, first detected at {@code first} (nanoseconds). {@code hasBegun} means that it was reported. */
     private record Seen(Outage outage, long first, boolean hasBegun) {}
 
     /** @param clock the time in nanoseconds */

@@ -26,8 +26,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file with its allow and deny lists. Errors in the lists are ignored if the node has a
-     * stored configuration revision, because the node then runs the revision's proxies instead of the file's.
+     * Reads the configuration file with its allow and deny lists. If the node has stored a revision of the
+     * cluster's configuration, errors in the lists are ignored, because the file's proxies will not be used.
      *
      * @throws ConfigException with all errors in the file
      */
@@ -57,7 +57,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** @param copies a function from the node's bpffs pin path to the last saved copies of its allow and deny lists */
+    /** @param copies finds the saved copies of the allow and deny lists, given the node's bpffs pin path */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

@@ -29,7 +29,7 @@ public final class NodeRecord {
 
     private NodeRecord() {}
 
-    /** Returns the path of this file, which is next to the node's {@link ReloadRecord}. */
+    /** Returns the path of the node record. It is in the same directory as the node's {@link ReloadRecord}. */
     static Path pathFor(Path reloadRecord) {
         return reloadRecord.resolveSibling(reloadRecord.getFileName() + SUFFIX);
     }

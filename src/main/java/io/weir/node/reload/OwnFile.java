@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A refused update of the access lists is retried only within this time. A fast refusal suggests a conflict. */
+    /** An update that is refused within this time probably collided with another reload, and is retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -91,8 +91,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // If an older Weir version wrote the current revision, it lacks the allow and deny lists. So first save
-                // the old lists in a revision, so that a rollback can restore them.
+                // Save the old lists first, so that a rollback can restore them. They are missing from the current
+                // revision if an older Weir version wrote it.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -221,8 +221,8 @@ public final class Reload {
     }
 
     /**
-     * Tracks API changes that are not in the configuration file. The next reload or restart would undo them. With revisions
-     * (a stored configuration history), every change is saved, so there is nothing to track.
+     * Tracks changes made through the API that are not in the configuration file, and that a reload or restart would
+     * undo. Tracks nothing if {@code :revisions} is on, because that setting saves every change.
      */
     public static final class UnsavedChanges {
 

@@ -28,7 +28,7 @@ public final class ReloadForecast {
     public static List<String> refusals(Path file) {
         try {
             return Optional.of(file)
-                    .filter(Files::isRegularFile) // the caller has read the file, and a pipe cannot be read again
+                    .filter(Files::isRegularFile) // skip a pipe, because the caller has already consumed its content
                     .flatMap(NodeRecord::find)
                     .filter(node -> PinLock.holder(node.pinPath()).isPresent())
                     .map(node -> {

@@ -86,8 +86,8 @@ public final class ReloadRecord {
     }
 
     /**
-     * Saves a copy of the node's own configuration file if {@code :revisions} is on. The running configuration then
-     * comes from the cluster and may differ from the file, so Weir needs the copy to detect edits to the file.
+     * Saves a copy of the node's configuration file, so that later edits can be detected. This is needed only with
+     * {@code :revisions}, where the running configuration comes from the cluster and may differ from the file.
      */
     public void recordOwnFile(Desired content) {
         if (content.settings().revisions()) {

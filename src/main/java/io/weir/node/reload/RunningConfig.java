@@ -30,7 +30,7 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
     }
 
     public List<Change> changesTo(Desired wanted) {
-        // The admin API may hide a command's arguments from a read-only caller. Do not report that as a change.
+        // The admin API may hide the arguments of configured commands from read-only callers. That is not a change.
         Map<String, List<String>> commands =
                 new LinkedHashMap<>(wanted.settings().commands());
         commands.replaceAll((name, words) -> {

@@ -34,10 +34,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reconstructs the state of targets from the pinned Maglev tables, after an upgrade from a version without state files.
- * A target with slots in a table was healthy. A target without slots gets one health check: if it fails, the target was
- * unhealthy; if it passes, the target is assumed to be drained. That assumption can be wrong, because a target also has
- * no slots if an operator forced it to be unhealthy or if its circuit breaker was open.
+ * Guesses the state of targets after an upgrade from a version that wrote no state file. A target that has slots in a
+ * pinned Maglev table counts as healthy. Any other target gets one health check. If the check fails, the target counts
+ * as unhealthy. If it passes, the target counts as drained, although the real cause may have been an operator's health
+ * override or an open circuit breaker.
  */
 final class InheritedWeights {
 

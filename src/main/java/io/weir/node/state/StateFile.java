@@ -41,9 +41,9 @@ final class StateFile {
         }
 
         /**
-         * Whether to restore the state file whose header lines are {@code earlier}. Always true if the data path is
-         * still pinned, or if the host has rebooted. Otherwise the operator must have detached the data path, and the
-         * result is true only if the configuration file has the same path as before.
+         * Whether to restore a state file whose header lines are {@code earlier}. The file is always restored if the
+         * data path is still pinned or the host has rebooted. If neither is true, the operator has detached the data
+         * path. In that case the file is restored only if the path of the configuration file is unchanged.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

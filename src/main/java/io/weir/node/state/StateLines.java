@@ -27,16 +27,16 @@ import java.util.StringJoiner;
  * TIME is milliseconds since 1970. STAMP is a hybrid logical clock value: milliseconds, counter and node.
  *
  * <pre>
- * drain TARGET TIME timeout initial left draining | completed TIME | timeout TIME
+ * drain TARGET TIME timeout-ms initial-connections remaining-connections (draining | completed TIME | timeout TIME)
  * forced TARGET up|down
- * circuit TARGET TIME usual open text… | held text… | half-open share
+ * circuit TARGET TIME normal-load (open reason… | held reason… | half-open initial-weight-fraction)
  * interface name attached|detached
  * peer id
  * inherited TARGET
- * shared-drain TARGET STAMP timeout [STAMP]
+ * shared-drain TARGET STAMP timeout-ms [STAMP of the drain's cancellation]
  * shared-forced TARGET STAMP up|down|auto
- * shared-circuit TARGET STAMP epoch closed|open|held text…
- * health TARGET TIME up|down text…
+ * shared-circuit TARGET STAMP epoch closed|open|held reason…
+ * health TARGET TIME up|down error…
  * recovery TARGET TIME
  * </pre>
  *

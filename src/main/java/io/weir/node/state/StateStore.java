@@ -42,7 +42,7 @@ public final class StateStore implements AutoCloseable {
     /** How long an operator's command waits for the state files to be written. The command is already in effect. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Writing thousands of targets is slow, so each write is followed by a pause that is this many times as long. */
+    /** The pause after a write, as a multiple of the write's duration. Writing thousands of targets is slow. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -128,8 +128,8 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the health file now, in case this process crashes. If the next process found pinned BPF maps but
-            // no health file, it would wrongly conclude that it is upgrading from an old Weir version.
+            // Create the observations file (the health file) now. If it were missing after a crash, the next process
+            // would wrongly assume that the pinned BPF maps come from an old Weir version; see isInherited().
             observations.write(state);
         }
     }
@@ -166,17 +166,17 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the health file last. The previous health file may hold the only record of the drains that an upgrade
-        // inferred from the old BPF maps. decisions.write() must save those drains before the file is overwritten.
+        // Write this file last. Just after an upgrade, it can hold the only list of draining targets. That list must
+        // be saved in the decisions file before it is overwritten here.
         observations.write(StoredState.observations(state));
     }
 
-    /** Blocks until the current state is written, or the write has failed. {@link #trouble} reports failures. */
+    /** Writes the current state, waiting at most {@link #FLUSH_TIMEOUT}. {@link #trouble} reports failures. */
     public void flush() {
         runWithTimeout(this::store);
     }
 
-    /** Runs the work on another thread, because an interrupt of the caller would close the file in mid-write. */
+    /** Waits for the work up to the timeout. The work gets its own thread, as an interrupt would abort a write. */
     private static void runWithTimeout(Runnable work) {
         Interrupts.await(() -> {
             if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_TIMEOUT)) {

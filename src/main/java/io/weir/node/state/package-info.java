@@ -1,5 +1,5 @@
 /**
- * Stores a node's runtime state in files for its next process: drains, forced health, detached interfaces, circuit
- * breakers, health and recovery. Reads this state from the engine and the cluster, and restores it at startup.
+ * Saves a node's runtime state to files, and restores it at startup. The state comes from the engine and the cluster:
+ * drains, forced health, check results, recovery times, circuit breakers and detached interfaces.
  */
 package io.weir.node.state;

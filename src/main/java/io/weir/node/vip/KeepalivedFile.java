@@ -93,8 +93,8 @@ public final class KeepalivedFile {
     /** Returns the VRRP instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
     public List<String> withoutRefresh() {
         return instances.entrySet().stream()
-                // A virtual MAC needs no gratuitous ARP, because switches learn it from the VRRP advertisements. But
-                // with vmac_xmit_base, the advertisements are not sent from the virtual MAC.
+                // Skip VIPs with a virtual MAC: switches learn it from VRRP advertisements, without gratuitous ARP.
+                // Keep them if vmac_xmit_base is set, because that sends the advertisements from the real MAC.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)

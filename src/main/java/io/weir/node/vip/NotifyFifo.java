@@ -23,10 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the FIFO in which keepalived reports VRRP state changes. Whichever program starts first creates the FIFO. If
- * keepalived created it, keepalived deletes it on exit and may create a new one later. This class therefore checks
- * every second that the path still refers to the open FIFO. It also opens the FIFO for writing, so that it reads no EOF
- * while keepalived is not running.
+ * Reads the FIFO in which keepalived reports VRRP state changes. Whichever program starts first creates the FIFO.
+ *
+ * <p>keepalived may delete and recreate the FIFO when it restarts, so this class checks every second for a new FIFO.
+ * The FIFO is opened for writing as well as reading, to avoid an EOF while keepalived is not running.
  */
 final class NotifyFifo implements AutoCloseable {
 

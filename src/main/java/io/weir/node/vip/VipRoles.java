@@ -40,7 +40,7 @@ final class VipRoles {
         roles = Collections.unmodifiableSortedMap(new TreeMap<>(known));
     }
 
-    /** Parses a keepalived notification into a role change. Ignores GROUP lines, as INSTANCE lines repeat them. */
+    /** Parses a keepalived notification into a role change. GROUP lines duplicate INSTANCE lines and are ignored. */
     Optional<VipNotice> accept(String line, long now) {
         Matcher words = LINE.matcher(line);
         Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();

@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * Tracks the VRRP roles (such as master or backup) that keepalived writes to its notify FIFO. keepalived reports each
  * change only once, so the roles are saved for the next start. While Weir is stopped, reports queue up in the FIFO.
  *
- * <p>Reports may fail to arrive if keepalived starts first: it may create a FIFO that Weir cannot read, or the FIFO's
- * directory may not exist yet. The roles are then inferred (see {@link Inference}). Inferred roles are not saved,
- * because the next start would mistake them for reports.
+ * <p>If keepalived starts before Weir, its reports may not arrive: keepalived may create a FIFO that Weir cannot read,
+ * or find that the FIFO's directory is missing. Weir then infers the roles (see {@link Inference}). Inferred roles are
+ * not saved, because after a restart they would be mistaken for reported roles.
  */
 public final class VipWatch implements AutoCloseable {
 

@@ -35,7 +35,7 @@ public record Diagnosis(
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
     }
 
-    /** Describes a failed connection. For NO_TARGET, uses the data path's more specific drop reason if it has one. */
+    /** Describes a failed connection. For NO_TARGET, prefers the more specific reason that the data path reported. */
     public String meaning(FailedConnection failed) {
         return failed.reason()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)

@@ -13,8 +13,8 @@ import java.util.Optional;
  *
  * @param proxy the proxy's ID; empty if no listener matches
  * @param target the target; empty if none was chosen
- * @param reason the reason code if the connection is refused, or its packets are passed to the kernel's stack
- * @param isRefused whether that reason keeps the connection from reaching its target
+ * @param reason why the data path would drop the packets or pass them to the kernel's stack
+ * @param isRefused whether the connection would fail to reach a target
  * @param sniRoute the name of the matching SNI route
  * @param slots the number of slots that each target has in the Maglev table, by target index
  * @param source the translated source that the target sees; its port is 0 until a flow record exists
@@ -48,7 +48,7 @@ public record Prediction(
     /** @param owner the peer that owns the connection; empty for this node */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The state of an ended connection. The prediction is then made for a new connection from the same port. */
+        /** If the recorded connection has this state, the prediction is for a new connection from the same port. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {
