@@ -3,6 +3,8 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code weir top} in a pseudo-terminal that script(1) provides. */
@@ -18,8 +20,8 @@ abstract class TopCases {
     void the_top_command_responds_to_key_presses_and_restores_the_terminal() {
         ControlSite control = shared.withNewService(1, "", "");
         String top = String.join(" ", control.weir().words("top", "--interval", "0.2"));
-        String session = "stty rows 9 cols 60; echo; echo before $(stty -g); " + top
-                + "; echo ended with $?; echo after $(stty -g)";
+        String session =
+                "stty rows 9 cols 60; echo before=$(stty -g)=; " + top + "; echo ended with $?; echo after=$(stty -g)=";
 
         // The key presses "artbq" can be sent up front, because the terminal buffers them until "top" reads them.
         List<String> shown = control.site()
@@ -33,7 +35,7 @@ abstract class TopCases {
                 .contains("\u001b[?1049h", "by active", "by active, reversed", "by target", "by bytes", "\u001b[?1049l")
                 .contains("0 B/s to targets")
                 .contains("ended with 0");
-        assertThat(modes("after", shown)).isEqualTo(modes("before", shown));
+        assertThat(modes("after", page)).isEqualTo(modes("before", page));
         assertThat(page.substring(page.indexOf("\u001b[H"), page.indexOf("\u001b[?1049l"))
                         .split("\n|\u001b\\[H"))
                 .anyMatch(line -> line.contains("web    " + control.target(1)))
@@ -41,11 +43,12 @@ abstract class TopCases {
                         line -> line.replaceAll("\u001b\\[[?0-9;]*[a-zA-Z]", "").length() <= 60);
     }
 
-    private static String modes(String when, List<String> shown) {
-        return shown.stream()
-                .filter(line -> line.startsWith(when + " "))
-                .findFirst()
-                .orElseThrow()
-                .substring(when.length());
+    /** Returns the printed terminal settings. Their line can also contain the terminal's echo of the typed keys. */
+    private static String modes(String when, String page) {
+        Matcher modes = Pattern.compile(when + "=([0-9a-f:]+)=").matcher(page);
+        assertThat(modes.find())
+                .as("the settings %s the command, in %s", when, page)
+                .isTrue();
+        return modes.group(1);
     }
 }
