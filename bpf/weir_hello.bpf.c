@@ -6,6 +6,7 @@
  * allocate its tables.
  */
 #include "balance.h"
+#include "flow/late_replica.h"
 #include "hook/tc.h"
 #include "output/fragment_queue.h"
 #include "packet/fragment.h"
@@ -93,6 +94,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		return segment_hold(context);
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
+	if (scratch->reason == REASON_CONNECTION_UNKNOWN)
+		wait_for_replica(scratch);
 	if (is_rejected(&scratch->packet, scratch->reason))
 		return bind_reject(context, scratch);
 	return tc_refuse(context, scratch);

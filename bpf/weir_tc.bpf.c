@@ -10,6 +10,7 @@
  */
 #include "balance.h"
 #include "explain.h"
+#include "flow/late_replica.h"
 #include "hook/tc.h"
 #include "icmp_error.h"
 #include "output/check.h"
@@ -184,6 +185,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,
 				 scratch->rewrite.hop.mtu))
 		return drop(REASON_TOO_BIG);
+	if (scratch->reason == REASON_CONNECTION_UNKNOWN)
+		wait_for_replica(scratch);
 	if (!egress && is_drop(scratch->reason) && is_rejected(&scratch->packet, scratch->reason))
 		return reject(context, scratch);
 	return tc_refuse(context, scratch);

@@ -54,7 +54,10 @@ struct failure {
 };
 WEIR_ASSERT_SIZE(struct failure, 80);
 
-/* Remembers a recently counted connection failure, so that the client's retransmissions are not counted again. */
+/*
+ * Remembers a recently counted connection failure, so that the client's retransmissions are not counted again.
+ * flow/late_replica.h also uses it, to remember when an unknown connection was first seen.
+ */
 struct failure_mark {
 	__u32 hash;
 	__u32 seen;

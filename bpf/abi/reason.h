@@ -132,7 +132,7 @@
 	/* SNI routing dropped a segment, for example an early or damaged one. The sender will retransmit it. */ \
 	X(HELLO_DROPPED, 47, DROPPED, HARMLESS, "Early or damaged packets of connections that were waiting for their target. The client retransmits them.") \
 	/* The packet has no flow, and its listener cannot adopt connections mid-stream; the client gets an RST. */ \
-	X(CONNECTION_UNKNOWN, 48, DROPPED, WARN, "Packets of unknown connections to a proxy with SNI routes. The clients were reset.") \
+	X(CONNECTION_UNKNOWN, 48, DROPPED, WARN, "Packets of unknown connections to a proxy with SNI routes, full NAT or a PROXY header. The clients were reset.") \
 	/* The ClientHello was read, but no target answered in time; the client gets an RST. */ \
 	X(TARGET_SILENT, 49, DROPPED, BAD, "Hellos were read, but no target answered in time: see the health of the routes’ targets.") \
 	/* This host answered a SYN itself, because the listener has SNI routes. */ \
@@ -155,7 +155,7 @@
 	/* The packet cannot be forwarded yet, because the target must receive the PROXY header first. */ \
 	X(HEADER_PENDING, 57, DROPPED, HARMLESS, "Packets that would have reached the target before the PROXY header, or opened a connection without it. They are retransmitted.") \
 	/* The packet's flow is not in the table yet: another CPU is inserting it, or an upgrade is copying it. */ \
-	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored or moved. They are retransmitted.") \
+	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored, moved or replicated. They are retransmitted.") \
 	/* \
 	 * During a SYN flood, Weir tests a client by answering its SYN with an ACK. A real client replies with \
 	 * an RST. This reason counts both the SYN and the RST. \

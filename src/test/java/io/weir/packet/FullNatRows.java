@@ -38,7 +38,7 @@ final class FullNatRows {
 
     private FullNatRows() {}
 
-    private static Translated fullNat(Story story) {
+    static Translated fullNat(Story story) {
         story.forwardBy(FULL_NAT);
         return Translated.usual(story);
     }
@@ -297,7 +297,7 @@ final class FullNatRows {
                                     later.exchanges();
                                 })
                         .counting(Reason.PROMOTED),
-                Row.of("an unknown connection is reset immediately", story -> {
+                Row.of("without a cluster, an unknown connection is reset immediately", story -> {
                             Packet data = fullNat(story).request(ACK);
                             story.client(data).answered(Reason.CONNECTION_UNKNOWN, Translated.reset(data));
                         })

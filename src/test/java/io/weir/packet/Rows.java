@@ -22,6 +22,7 @@ final class Rows {
                         PromotionRows.all(),
                         EndpointRows.all(),
                         TwoMastersRows.all(),
+                        LateReplicaRows.all(),
                         SharedPortRows.all(),
                         DirectRows.all(),
                         RangeRows.all(),

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.dataplane.abi.Reason.CONNECTION_UNKNOWN;
+import static io.weir.dataplane.abi.Reason.FLOW_PENDING;
+import static io.weir.dataplane.abi.Reason.PROMOTED;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Transport.ACK;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.linux.bpf.BpfMap;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+
+/** Test cases for a node in a cluster that gets a connection's packets before the peer's replica of it. */
+final class LateReplicaRows {
+
+    /** The offset of the field "seen" in struct failure_mark. */
+    private static final int SEEN = 4;
+
+    private LateReplicaRows() {}
+
+    static List<Row> all() {
+        return List.of(
+                Row.of("a full NAT connection continues if its replica arrives after its first packets", story -> {
+                            Translated connection = FullNatRows.fullNat(story);
+                            joinCluster(story, 2);
+                            Packet data = connection.request(ACK);
+                            story.client(data).dropped(FLOW_PENDING);
+                            ageMarks(story, 0.6);
+                            story.client(data).dropped(FLOW_PENDING);
+                            story.path().shadows().put(PeerFlows.PEER, List.of(connection.asPeerHasIt()));
+                            story.client(data).promoting(TARGET).sent(connection.forwarded(data));
+                            connection.exchanges();
+                        })
+                        .counting(FLOW_PENDING, PROMOTED),
+                Row.of("an unknown connection is reset a second after its first packet, not after its last", story -> {
+                            Packet data = FullNatRows.fullNat(story).request(ACK);
+                            joinCluster(story, 2);
+                            story.client(data).dropped(FLOW_PENDING);
+                            ageMarks(story, 0.6);
+                            story.client(data).dropped(FLOW_PENDING);
+                            ageMarks(story, 0.6);
+                            story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
+                        })
+                        .counting(FLOW_PENDING, CONNECTION_UNKNOWN),
+                Row.of("an unknown connection is reset at once if other connections use all marks", story -> {
+                            Packet data = FullNatRows.fullNat(story).request(ACK);
+                            joinCluster(story, 0);
+                            story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
+                        })
+                        .counting(CONNECTION_UNKNOWN),
+                Row.of("an unknown connection to a listener with SNI routes also waits for its replica", story -> {
+                            Packet data = story.tcp(Role.CLIENT, Role.VIP, ACK);
+                            story.routeByName();
+                            joinCluster(story, 2);
+                            story.client(data).dropped(FLOW_PENDING);
+                            ageMarks(story, 1);
+                            story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
+                        })
+                        .counting(FLOW_PENDING, CONNECTION_UNKNOWN));
+    }
+
+    /** Turns replication on, and fills "failure_marks" with marks of other connections that are this old. */
+    private static void joinCluster(Story story, int ageSeconds) {
+        try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+            settings.writeReplicates(true);
+        }
+        BpfMap marks = story.path().objects().map(MapShape.FAILURE_MARKS);
+        int seen = (int) story.path().tables().now() - ageSeconds * Setup.HZ;
+        for (int index = 0; index < marks.info().maxEntries(); index++) {
+            marks.put(index, MemorySegment.ofArray(new int[] {0, seen}));
+        }
+    }
+
+    private static void ageMarks(Story story, double seconds) {
+        BpfMap marks = story.path().objects().map(MapShape.FAILURE_MARKS);
+        for (int index = 0; index < marks.info().maxEntries(); index++) {
+            MemorySegment mark = marks.get(index);
+            mark.set(JAVA_INT, SEEN, mark.get(JAVA_INT, SEEN) - (int) (seconds * Setup.HZ));
+            marks.put(index, mark);
+        }
+    }
+}
