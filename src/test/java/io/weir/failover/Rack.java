@@ -205,6 +205,10 @@ public final class Rack implements AutoCloseable {
                 CLIENT,
                 "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0 net.ipv6.conf.eth0.accept_redirects=0;"
                         + " ip route add " + VIP + " via 192.0.2.1; ip route add " + VIP6 + " via 2001:db8::1");
+        // A veth passes the sending socket's hash to the router, which uses it for ECMP in place of the packet's
+        // addresses and ports. Linux changes that hash at each timeout, which would move the connection to another
+        // node.
+        in(CLIENT, "sysctl -qw net.core.txrehash=0");
         in(BACKEND, "ip addr del 10.0.0.2/24 dev eth0; ip addr del 2001:db8:1::2/64 dev eth0");
         host(SECOND_BACKEND, 0);
         plug(SECOND_BACKEND, "eth0", "back", SECOND_BACKEND, 0);
