@@ -281,8 +281,7 @@ abstract class CrossFamilyCases {
     @Test
     @Order(Integer.MAX_VALUE)
     void cli_commands_show_both_the_ipv4_and_the_ipv6_addresses_of_a_translated_connection() throws IOException {
-        Program trace = office.weir.startCommand("trace", "-n", "1000");
-        trace.await(line -> line.contains("tracing"));
+        Program trace = office.weir.trace("-n", "1000");
         Listed ipv4 = open(Site.VIP_V4);
         Listed ipv6 = open(Site.VIP_V6);
         Program explain = office.weir.startCommand("explain", ipv6.client(), ipv6.listener());
@@ -299,6 +298,7 @@ abstract class CrossFamilyCases {
                 .anyMatch(line -> hasInOrder(line, "target", ipv6.target()))
                 .anyMatch(line -> hasInOrder(line, "the target sees", ipv6.source(), "translated"));
         trace.stop();
+        office.weir.awaitNoTrace();
     }
 
     @Test

@@ -107,6 +107,12 @@ abstract class TraceCases {
         first.kill();
 
         weir.awaitNoTrace();
+        assertThat(weir.packetsTracedInLastSecond()).isPositive();
+        Program next = weir.trace("--client", "192.0.2.254");
+        assertThat(weir.packetsTracedInLastSecond())
+                .as("the earlier trace's packets count against the limit of the next one")
+                .isZero();
+        next.stop();
     }
 
     @Test

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.cli.PinnedNode;
 import io.weir.config.ConfigText;
 import io.weir.dataplane.PinnedDataplane;
+import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.model.Desired;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.DirectCommands;
@@ -91,10 +92,20 @@ final class Weir {
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }
 
-    /** Reads a number from the data path's map "settings". */
+    /** The number of packets that count against the trace's limit, in the last second that had any. */
+    long packetsTracedInLastSecond() {
+        return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
+    }
+
     private long setting(String name) {
+        return mapField("settings", 0, name);
+    }
+
+    /** Reads a number from an element of one of the data path's array maps. */
+    private long mapField(String map, int index, String name) {
         try {
-            return JSON.readTree(host.run("bpftool map dump pinned " + pins + "/*/settings"))
+            return JSON.readTree(host.run("bpftool map dump pinned " + pins + "/*/" + map))
+                    .path(index)
                     .findValue(name)
                     .asLong();
         } catch (IOException failed) {
