@@ -12,17 +12,40 @@
 #include "flow/table.h"
 #include "packet/hash.h"
 
+#define MARKS_PER_CONNECTION 4 /* the slots of "failure_marks" that a connection may use */
+
+/*
+ * Returns the mark with the time of the connection's first packet, and creates the mark if necessary. Returns NULL if
+ * other connections have taken all of its slots within the last second.
+ */
+static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
+{
+	struct failure_mark *free = NULL;
+
+	for (__u32 i = 0; i < MARKS_PER_CONNECTION; i++) {
+		struct failure_mark *mark = bpf_map_lookup_elem(&failure_marks, &(__u32){ (hash + i) % FAILURE_MARKS });
+
+		if (!mark || mark->hash == hash >> 32)
+			return mark;
+		if (!free && now - mark->seen >= hz)
+			free = mark;
+	}
+	if (free)
+		*free = (struct failure_mark){ .hash = hash >> 32, .seen = now };
+	return free;
+}
+
 /*
  * Call this for a packet of an unknown connection. If the replica may still arrive, changes scratch->reason so that the
- * packet is dropped without an RST. The time of the connection's first packet is kept in the map "failure_marks". If
- * another connection has just taken the slot, the RST is not delayed, so that a flood cannot keep clients waiting.
+ * packet is dropped without an RST. A connection without a mark is reset at once, so that a flood of forged packets
+ * cannot keep clients waiting.
  */
 __noinline int wait_for_replica(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
+	const struct failure_mark *mark;
 	const struct flow_key *key;
-	struct failure_mark *mark;
-	__u32 index, now;
+	__u32 now = jiffies();
 	__u64 hash;
 
 	if (!scratch || !settings || !settings->replicates)
@@ -31,14 +54,8 @@ __noinline int wait_for_replica(struct scratch *scratch)
 	hash = hash_mix(settings->table_key, (__u32)key->source_port << 16 | key->destination_port);
 	for (int i = 0; i < 4; i++)
 		hash = hash_mix(hash, (__u64)key->source[i] << 32 | key->destination[i]);
-	index = hash % FAILURE_MARKS;
-	mark = bpf_map_lookup_elem(&failure_marks, &index);
-	if (!mark)
-		return 0;
-	now = jiffies();
-	if (mark->hash != hash >> 32 && now - mark->seen >= settings->hz)
-		*mark = (struct failure_mark){ .hash = hash >> 32, .seen = now };
-	if (mark->hash == hash >> 32 && now - mark->seen < settings->hz)
+	mark = first_packet_mark(hash, now, settings->hz);
+	if (mark && now - mark->seen < settings->hz)
 		scratch->reason = REASON_FLOW_PENDING;
 	return 0;
 }
