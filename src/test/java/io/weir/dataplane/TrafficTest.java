@@ -170,12 +170,23 @@ class TrafficTest {
         lab.inside("lb", () -> TrafficLab.configure(dataplane, XdpMode.TC, "10.0.1.1", "10.0.2.2"));
         try (ServerSocket server = lab.listen("10.0.2.2");
                 EventSource events = dataplane.events()) {
-            Thread reader = Thread.ofPlatform().daemon().start(() -> events.await(Integer.MAX_VALUE));
-            TrafficLab.await(() -> isInNativeCallOrHasEnded(reader)); // an earlier test's flow may end the wait early
+            Thread reader = startWaitingReader(events);
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
                 conversation.exchange(1);
                 assertThat(reader.join(DEADLINE)).isTrue();
                 assertThat(events.read(_ -> {}, 1)).isEqualTo(1);
+            }
+        }
+    }
+
+    /** Reads all events of earlier tests, which would end the wait at once, and starts a thread that waits for more. */
+    private static Thread startWaitingReader(EventSource events) {
+        while (true) {
+            events.read(_ -> {}, Integer.MAX_VALUE);
+            Thread reader = Thread.ofPlatform().daemon().start(() -> events.await(Integer.MAX_VALUE));
+            TrafficLab.await(() -> isInNativeCallOrHasEnded(reader));
+            if (reader.isAlive()) {
+                return reader;
             }
         }
     }
