@@ -106,11 +106,11 @@ final class ManyTargets implements ControlBenchmark {
         IntConsumer change = round -> weir.write(proxies(lane, targets, 1 + round));
         return List.of(
                 Row.of(SCRAPE, "s", WEIR, looks.seconds(METRICS, _ -> {})),
-                Row.of(STATUS, "s", WEIR, looks.verb("status", _ -> {})),
+                Row.of(STATUS, "s", WEIR, looks.command("status", _ -> {})),
                 Row.of(RESIDENT, "MB", WEIR, looks.resident),
-                Row.of("weir health", "s", WEIR, looks.verb("health", _ -> {})),
-                Row.of("weir top", "s", WEIR, looks.verb("top --interval 0.1", _ -> {})),
-                Row.of(RELOAD, "s", WEIR, looks.verb("reload", change)));
+                Row.of("weir health", "s", WEIR, looks.command("health", _ -> {})),
+                Row.of("weir top", "s", WEIR, looks.command("top --interval 0.1", _ -> {})),
+                Row.of(RELOAD, "s", WEIR, looks.command("reload", change)));
     }
 
     /** Times CLI commands, and records the node's largest resident memory after any of them. */
@@ -129,8 +129,8 @@ final class ManyTargets implements ControlBenchmark {
             this.rounds = rounds;
         }
 
-        double[] verb(String verb, IntConsumer before) {
-            return seconds(weir.checkout().command(verb + " --url http://127.0.0.1:8081"), before);
+        double[] command(String arguments, IntConsumer before) {
+            return seconds(weir.checkout().command(arguments + " --url http://127.0.0.1:8081"), before);
         }
 
         double[] seconds(String command, IntConsumer before) {

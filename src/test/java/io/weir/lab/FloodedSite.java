@@ -36,7 +36,7 @@ final class FloodedSite {
      * virtual threads constantly busy. The virtual thread of a new connection might then not run before its client
      * times out.
      */
-    private static final int OPEN_QUESTIONS = 16;
+    private static final int MAX_PENDING_REQUESTS = 16;
 
     /** The pause between new connections. It keeps the client from running out of ports. */
     private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(200);
@@ -81,7 +81,7 @@ final class FloodedSite {
 
             AtomicBoolean over = new AtomicBoolean();
             AtomicLong questions = new AtomicLong();
-            Semaphore turns = new Semaphore(OPEN_QUESTIONS, true);
+            Semaphore turns = new Semaphore(MAX_PENDING_REQUESTS, true);
             List<Future<?>> talks = busy.stream()
                     .<Future<?>>map(conversation -> clients.submit(() -> talk(conversation, turns, over, questions)))
                     .toList();
