@@ -79,7 +79,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
 	 * The client of a direct server return (DSR) flow has sent a FIN, and Weir cannot see the target's FIN. Use the
-	 * short closing timeout once UDP and DSR flows fill a quarter of the table. They may fill half at most.
+	 * short closing timeout once UDP and DSR flows fill a quarter of the table, to leave room for open connections.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;

@@ -102,6 +102,7 @@ enum settings_flag {
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
 	/* Some interface no longer has listeners, and is listed in the map "retiring_links". */
 	SETTINGS_RETIRING = 512,
+	SETTINGS_ONLY_DSR = 1024, /* all proxies use direct server return, see flow/capacity.h */
 };
 
 /*

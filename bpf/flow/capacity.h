@@ -20,10 +20,12 @@ static __always_inline bool is_forgeable(const struct flow *flow)
  * Whether the table is too full for another forgeable flow (see is_forgeable()). There are two limits:
  * - All flows together may reach the high watermark, which is 3/4 of the table.
  * - Forgeable flows alone may reach 2/3 of the high watermark, which is half of the table.
+ *
+ * The limits reserve room for TCP connections in the NAT modes, so a node with only DSR proxies needs neither.
  */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {
-	return expiry &&
+	return expiry && !(settings->flags & SETTINGS_ONLY_DSR) &&
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);
 }
 

@@ -10,7 +10,7 @@
  * - The client's RST is handled as in nat.h.
  *
  * This host never sees the SYN-ACK, so it cannot verify the client's address. DSR flows therefore share the quota that
- * limits UDP flows in the flow table; see flow/capacity.h.
+ * limits UDP flows in the flow table, unless the node has no proxy of another mode; see flow/capacity.h.
  *
  * A packet whose flow is not in the table is still forwarded. Every node selects the same target for it, by a hash.
  */

@@ -39,6 +39,7 @@ abstract class KernelDataplaneFixture {
                     Optional.of(new ControlPlane.Rate(5, 100_000_000))),
             1L << 40,
             new HashSeed("a seed that nobody knows").key(),
+            true,
             Set.of(2, 7),
             Map.of(),
             Map.of(7, Set.of(3, 4), 8, Set.of()));

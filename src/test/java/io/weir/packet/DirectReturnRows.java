@@ -14,10 +14,14 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.packet.Counters.Count;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -159,6 +163,24 @@ final class DirectReturnRows {
                             direct.leaveMode();
                             story.handshake(ROUTER, VIP, TARGET);
                             direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
+                        })
+                        .counting(Reason.TABLE_FULL),
+                row(way, "connections get the whole table if no proxy has another mode", direct -> {
+                            Story story = direct.story();
+                            story.node(setup -> setup.withHighWatermark(3).withFull(4));
+                            BpfMap map = story.path().objects().map(MapShape.SETTINGS);
+                            MemorySegment settings = map.get(0);
+                            NodeAbi.Settings.FLAGS.set(
+                                    settings, NodeAbi.Settings.FLAGS.get(settings) | NodeAbi.SETTINGS_ONLY_DSR);
+                            map.put(0, settings);
+                            List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT, ROUTER)
+                                    .forEach(client -> direct.connects(client, TARGET));
+                            direct.reaches(
+                                    TARGET, story.syn(Role.SERVER_ROUTER, VIP), step -> step.counting(Count.SYNS));
+                            direct.reaches(
+                                    TARGET,
+                                    story.tcp(Role.SERVER_ROUTER, VIP, ACK),
+                                    step -> step.counting(Count.HANDSHAKES).noting(Reason.TABLE_FULL));
                         })
                         .counting(Reason.TABLE_FULL),
                 row(way, "a replicated connection keeps its mode, whatever the listener's mode is", direct -> {

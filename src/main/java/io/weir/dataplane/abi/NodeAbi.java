@@ -16,6 +16,7 @@ public final class NodeAbi {
     public static final int SETTINGS_PROTECT = 128;
     public static final int SETTINGS_LIMIT_CONNECTIONS = 256;
     public static final int SETTINGS_RETIRING = 512;
+    public static final int SETTINGS_ONLY_DSR = 1024;
 
     public static final int LINK_REDIRECT = 1;
     public static final int LINK_SCATTERED = 2;

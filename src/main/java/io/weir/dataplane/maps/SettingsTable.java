@@ -136,6 +136,7 @@ public final class SettingsTable implements AutoCloseable {
                         | (countsHandshakes(limits.perTarget()) ? NodeAbi.SETTINGS_PROVEN_TARGETS : 0)
                         | (parameters.hashKey().equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
                         | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT)
+                        | (parameters.onlyDsr() ? NodeAbi.SETTINGS_ONLY_DSR : 0)
                         | (parameters.retiring().isEmpty() ? 0 : NodeAbi.SETTINGS_RETIRING)
                         | (parameters.maxConnections().isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS));
         write(NodeAbi.Settings.SEED, parameters.seed());
@@ -171,6 +172,7 @@ public final class SettingsTable implements AutoCloseable {
                                 : Optional.empty()),
                 memory.readLong(0, NodeAbi.Settings.RANGES.offset()),
                 new HashKey(memory.readLong(0, hashKey(0)), memory.readLong(0, hashKey(1))),
+                (flags & NodeAbi.SETTINGS_ONLY_DSR) != 0,
                 Set.of(),
                 Map.of(),
                 Map.of());

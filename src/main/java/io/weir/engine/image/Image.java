@@ -149,6 +149,7 @@ public record Image(
      *
      * @param ranges one bit for each block of 1,024 ports that overlaps a listener's port range
      * @param hashKey the secret key of the hash that chooses a target
+     * @param onlyDsr whether all proxies use direct server return, so that its flows may fill the whole flow table
      * @param guarded the interfaces that drop packets addressed directly to a target instead of to a listener
      * @param maxConnections the connection limits of targets, by index
      * @param retiring the interfaces that have no listener left, but stay attached until their connections end. Each
@@ -162,6 +163,7 @@ public record Image(
             RateLimits limits,
             long ranges,
             HashKey hashKey,
+            boolean onlyDsr,
             Set<Integer> guarded,
             Map<Integer, Integer> maxConnections,
             Map<Integer, Set<Integer>> retiring) {
@@ -174,11 +176,21 @@ public record Image(
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(
-                    timeouts, events, totals, seed, limits, ranges, hashKey, interfaces, connections, retiring);
+                    timeouts,
+                    events,
+                    totals,
+                    seed,
+                    limits,
+                    ranges,
+                    hashKey,
+                    onlyDsr,
+                    interfaces,
+                    connections,
+                    retiring);
         }
 
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed) {
-            this(timeouts, events, totals, seed, RateLimits.NONE, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
+            this(timeouts, events, totals, seed, RateLimits.NONE, 0, HashKey.NONE, false, Set.of(), Map.of(), Map.of());
         }
     }
 

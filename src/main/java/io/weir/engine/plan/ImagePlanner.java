@@ -11,7 +11,9 @@ import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.Desired;
 import io.weir.model.HashSeed;
 import io.weir.model.HashSeed.HashKey;
+import io.weir.model.Mode;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -216,6 +218,8 @@ public final class ImagePlanner {
                 settings.control().rateLimits(),
                 ranges,
                 settings.guards().hashSeed().map(HashSeed::key).orElse(HashKey.NONE),
+                !desired.proxies().isEmpty()
+                        && desired.proxies().stream().allMatch(proxy -> proxy.option(ProxyOption.MODE) == Mode.DSR),
                 settings.guards().protectTargets()
                         ? Retirements.listening(state, Map.of()).keySet()
                         : Set.of(),

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.facts.Event;
+import io.weir.model.Desired;
+import io.weir.model.Mode;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests when the data path may give the whole flow table to direct server return. */
+class DirectReturnTableShareTest {
+
+    private final Rig rig = new Rig();
+
+    @Test
+    void direct_return_gets_the_whole_table_only_while_no_proxy_has_another_mode() {
+        rig.links("eth0=2");
+        Proxy direct = ProxyText.proxy("web: eth0 10.9.0.1 80 -> 10.0.0.1:80").with(ProxyOption.MODE, Mode.DSR);
+        Proxy translated = ProxyText.proxy("mail: eth0 10.9.0.1 25 -> 10.0.0.2:25");
+
+        assertThat(getsWholeTable(direct)).isTrue();
+        assertThat(getsWholeTable(direct, translated)).isFalse();
+        assertThat(getsWholeTable(direct)).isTrue();
+        assertThat(getsWholeTable()).isFalse();
+    }
+
+    private boolean getsWholeTable(Proxy... proxies) {
+        rig.submit(new Event.Apply(new Desired(List.of(proxies), Settings.DEFAULT)));
+        return rig.dataplane.parameters.onlyDsr();
+    }
+}
