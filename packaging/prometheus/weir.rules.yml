@@ -210,6 +210,22 @@ groups:
           summary: "The configuration of {{ $labels.instance }} differs from a peer's"
           description: "A failover would change the service. weir cluster diff shows the differences."
 
+      - alert: WeirDiscoveryFailed
+        expr: lb_outages{kind="discovery_failed"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read a source of targets"
+          description: "The previous targets stay in use. weir status names the file or the SRV name, and the cause."
+
+      - alert: WeirTargetsDiffer
+        expr: lb_outages{kind="targets_differ"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} discovers other targets than a peer"
+          description: "A failover would change the service. Compare weir status on both nodes."
+
       - alert: WeirConfigUnsaved
         expr: lb_outages{kind="config_unsaved"} > 0
         for: 15m

@@ -33,6 +33,8 @@ tests:
       - {series: 'lb_outages{instance="b", kind="standby"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="config_differs"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="config_unsaved"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="discovery_failed"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="targets_differ"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="revision_refused"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="revision_fork"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="revision_unconfirmed"}', values: '1x60'}
@@ -52,6 +54,8 @@ tests:
           - {labels: '{alertname="WeirStandby"}', value: 1}
           - {labels: '{alertname="WeirConfigDiffers"}', value: 1}
           - {labels: '{alertname="WeirConfigUnsaved"}', value: 1}
+          - {labels: '{alertname="WeirDiscoveryFailed"}', value: 1}
+          - {labels: '{alertname="WeirTargetsDiffer"}', value: 1}
           - {labels: '{alertname="WeirRevisionRefused"}', value: 1}
           - {labels: '{alertname="WeirRevisionFork"}', value: 1}
           - {labels: '{alertname="WeirRevisionUnconfirmed"}', value: 1}

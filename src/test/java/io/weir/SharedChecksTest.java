@@ -17,6 +17,7 @@ import io.weir.model.Desired;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.node.checks.TargetProbes;
+import io.weir.node.discovery.NoSources;
 import io.weir.node.operations.EngineOperations;
 import io.weir.policy.HealthTrack;
 import io.weir.probe.CheckResult;
@@ -87,7 +88,8 @@ class SharedChecksTest {
                     membership.self(), desired.settings().control().cluster());
             engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, facts).start();
             engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
-            probes = new TargetProbes(engine, SharedChecksTest::noName, Optional.empty(), DsrCheckRouter.NONE);
+            probes = new TargetProbes(
+                    engine, SharedChecksTest::noName, Optional.empty(), NoSources.of(engine), DsrCheckRouter.NONE);
             operations = new EngineOperations(engine, probes, () -> {});
             probes.start(desired, Set.of());
             operations.apply(desired);

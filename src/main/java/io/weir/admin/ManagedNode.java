@@ -6,17 +6,20 @@ import io.weir.api.Operations;
 import io.weir.api.Persistence;
 import io.weir.api.Stats;
 import io.weir.cluster.revision.Revisions;
+import io.weir.config.FilePaths;
 import io.weir.engine.Notice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.BgpStatus;
 import io.weir.model.Change;
 import io.weir.model.IpAddress;
+import io.weir.model.MappedList;
 import io.weir.model.Outage;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.SourceUse;
 import io.weir.model.Subscription;
+import io.weir.model.Target;
 import io.weir.policy.VipRole;
 import io.weir.stats.TargetLoads;
 import io.weir.stats.diagnosis.Diagnosis;
@@ -26,6 +29,7 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The parts of the node that the admin API can read or change.
@@ -83,6 +87,14 @@ public record ManagedNode(
     /** Finds a proxy, or throws. Call this before parsing the request body, so that a wrong name is the first error. */
     public ProxyStatus proxy(String name) {
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
+    }
+
+    /** Refuses a request whose targets name a new file. API callers must not make the node read arbitrary files. */
+    public void requireKnownFiles(Stream<Target> targets) {
+        FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets)
+                .ifPresent(why -> {
+                    throw HttpError.invalid("", why);
+                });
     }
 
     /** Changes one target's weight atomically, so that concurrent changes to other targets are not lost. */

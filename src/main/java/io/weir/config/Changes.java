@@ -9,6 +9,7 @@ import io.weir.config.schema.Structure;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
+import io.weir.model.TargetSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -143,6 +144,11 @@ public final class Changes {
         for (String key : List.of("source", "sni-hostname")) {
             if (item.get(key) instanceof String name) {
                 return name;
+            }
+        }
+        for (TargetSource.Kind kind : TargetSource.Kind.values()) {
+            if (item.get(kind.key()) instanceof String location) {
+                return new TargetSource(kind, location).text();
             }
         }
         String place = String.valueOf(item.containsKey("ip") ? item.get("ip") : item.get("host"));

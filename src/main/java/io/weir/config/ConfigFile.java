@@ -27,6 +27,7 @@ import io.weir.model.Proxy;
 import io.weir.model.SavedText;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute;
+import io.weir.model.TargetSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
@@ -37,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -215,10 +217,34 @@ public final class ConfigFile {
 
     /** Warnings about ineffective, suspicious or insecure settings, one line each. */
     public List<String> warnings() {
-        return Stream.concat(
-                        IneffectiveSettings.in(desired, hosts(), lines).stream(),
-                        Exposures.in(desired, path, FileAccess::of, lines).stream())
+        Map<String, String> hosts = hosts();
+        return Stream.of(
+                        IneffectiveSettings.in(desired, hosts, lines),
+                        Exposures.in(desired, path, FileAccess::of, lines),
+                        unusableTargetFiles(hosts))
+                .flatMap(List::stream)
                 .map(warning -> warning.render(name))
+                .toList();
+    }
+
+    /** Reads the files of targets. A text that is not from a file may be untrusted, so its files are not opened. */
+    private List<ConfigFinding> unusableTargetFiles(Map<String, String> hosts) {
+        Map<String, String> problems = new TreeMap<>();
+        hosts.forEach((key, host) -> TargetSource.parse(host)
+                .filter(source -> source.kind() == TargetSource.Kind.FILE && path.isPresent())
+                .ifPresent(source -> {
+                    try {
+                        TargetFile.read(TargetFile.path(source.location(), path), Set.of());
+                    } catch (TargetFile.InvalidFileException invalid) {
+                        problems.put(key, String.valueOf(invalid.getMessage()));
+                    }
+                }));
+        if (desired.settings().revisions() && path.isPresent()) {
+            problems.putAll(SharedText.foreignTargetFiles(
+                    this, path.map(file -> file.toAbsolutePath().normalize().getParent())));
+        }
+        return problems.entrySet().stream()
+                .map(problem -> new ConfigFinding(problem.getKey(), lines.of(problem.getKey()), problem.getValue()))
                 .toList();
     }
 
@@ -236,7 +262,7 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** Returns the host names in targets and source routes, keyed by their path in the configuration. */
+    /** Returns the host names and sources in targets and source routes, keyed by their path in the configuration. */
     public Map<String, String> hosts() {
         Map<String, String> hosts = new TreeMap<>();
         for (int i = 0; i < desired.proxies().size(); i++) {
@@ -262,7 +288,10 @@ public final class ConfigFile {
     private static void addHosts(String path, Group group, Map<String, String> hosts) {
         for (int i = 0; i < group.targets().size(); i++) {
             if (group.targets().get(i).destination() instanceof Destination.Named named) {
-                hosts.put(Paths.key(Paths.item(path, i), "host"), named.host());
+                String key = TargetSource.of(named)
+                        .map(source -> source.kind().key())
+                        .orElse("host");
+                hosts.put(Paths.key(Paths.item(path, i), key), named.host());
             }
         }
     }

@@ -5,11 +5,16 @@ import io.weir.config.keys.SettingsKeys;
 import io.weir.config.schema.Key;
 import io.weir.config.schema.Structure;
 import io.weir.model.Desired;
+import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.Target;
+import io.weir.model.TargetSource;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Protects the settings that name files on this host. Weir usually runs as root and writes, reads or removes these
@@ -45,6 +50,17 @@ public final class FilePaths {
                     "only the configuration file may name a program: write it there and run 'weir reload'");
         }
         return errors;
+    }
+
+    /** Returns an error if one of the wanted targets is a file that no running proxy uses. */
+    public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted) {
+        return TargetSource.files(wanted)
+                .distinct()
+                .filter(file -> TargetSource.files(running.stream().flatMap(Proxy::targets))
+                        .noneMatch(file::equals))
+                .findFirst()
+                .map(file -> "only the configuration file may name the file " + file
+                        + ": write it there and run 'weir reload', or send the targets");
     }
 
     /** Returns the value of every setting of type {@link Path}, by name. New settings are found automatically. */

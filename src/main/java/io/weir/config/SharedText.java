@@ -12,7 +12,9 @@ import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.Heap;
 import io.weir.model.Prefixes;
+import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.TargetSource;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -109,10 +111,39 @@ public final class SharedText {
         ConfigFile file = PrefixFiles.from(
                 path -> content(path, stored, known), () -> ConfigFile.read(completed(document, own), name));
         Map<String, String> moved = ownChanges(own, file.desired().settings());
+        moved.putAll(foreignTargetFiles(file, lists));
         if (!moved.isEmpty()) {
             throw file.wrong(moved);
         }
         return file;
+    }
+
+    /** Returns an error for each file of targets that a revision may not name. No revision has a copy of such a file. */
+    static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
+        Map<String, String> errors = new LinkedHashMap<>();
+        if (TargetSource.files(file.desired().proxies().stream().flatMap(Proxy::targets))
+                .findAny()
+                .isPresent()) {
+            file.hosts()
+                    .forEach((path, host) -> TargetSource.parse(host)
+                            .filter(source ->
+                                    source.kind() == TargetSource.Kind.FILE && !mayName(source.location(), lists))
+                            .ifPresent(_ -> errors.put(path, onlyIn(lists))));
+        }
+        return errors;
+    }
+
+    private static boolean mayName(String file, Optional<Path> lists) {
+        return mayRead(
+                file.startsWith("/")
+                        ? file
+                        : lists.map(directory -> directory + "/").orElse("") + file,
+                lists);
+    }
+
+    private static String onlyIn(Optional<Path> lists) {
+        return "a revision can name only files in the directory of the node's own file"
+                + lists.map(directory -> ", " + directory).orElse("");
     }
 
     private static Prefixes content(Path file, Map<Path, StoredList> stored, Map<Path, Prefixes> known) {
@@ -167,12 +198,8 @@ public final class SharedText {
             table.entries().forEach(entry -> refuseForeignFiles(entry.value(), lists, supplied, findings));
             if (table.find("file").orElse(table) instanceof Edn.Text(String file, int line)
                     && !supplied.contains(file)
-                    && !mayRead(file, lists)) {
-                findings.add(
-                        "",
-                        line,
-                        "a revision can name only files in the directory of the node's own file"
-                                + lists.map(directory -> ", " + directory).orElse(""));
+                    && !mayName(file, lists)) {
+                findings.add("", line, onlyIn(lists));
             }
         }
     }

@@ -22,6 +22,7 @@ import java.util.RandomAccess;
  * <li>{@link BgpStatus}: its list of VIPs carries the source prefixes
  * <li>{@code Probe}: the check's list of expected HTTP statuses carries the proxy
  * <li>{@code Connections.Page}: its list of connections carries their source addresses after NAT
+ * <li>{@code Snapshot}: each list of a group's targets carries those that are backups by their SRV priority
  * </ul>
  *
  * <p>Calling such a record's constructor with a different list loses the hidden fields, so copy it only with its {@code

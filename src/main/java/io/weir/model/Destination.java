@@ -27,16 +27,16 @@ public sealed interface Destination {
     }
 
     /**
-     * A target that is given by host name.
+     * A target that is given by host name, or a {@link TargetSource} of several targets.
      *
-     * @param host a DNS name
-     * @param port 1 to 65535, or 0 for the port that the client connected to
+     * @param host a DNS name, or the text of a source
+     * @param port 1 to 65535, or 0 for the port that the client connected to. A source has 0
      * @param refresh the time between two lookups
      */
     record Named(String host, int port, Duration refresh) implements Destination {
         @Override
         public String text() {
-            return host + ":" + (port == 0 ? Endpoint.ANY_PORT : port);
+            return TargetSource.parse(host).isPresent() ? host : host + ":" + (port == 0 ? Endpoint.ANY_PORT : port);
         }
     }
 }

@@ -63,6 +63,11 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
                         + (proxy.listen().hasPorts()
                                 ? "leave its :port out"
                                 : "write :port " + proxy.listen().portsText())));
+        if (proxy.listen().hasPorts()
+                && proxy.names().anyMatch(name -> TargetSource.of(name).isPresent())) {
+            found.add(
+                    "in :mode :dsr the port is not translated, but discovered targets have one port each: listen on one port");
+        }
         return found;
     }
 }

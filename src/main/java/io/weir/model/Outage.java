@@ -32,7 +32,9 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         CONFIG_UNSAVED(false, 0),
         REVISION_REFUSED(false, 0),
         REVISION_FORK(false, 0),
-        REVISION_UNCONFIRMED(false, 0);
+        REVISION_UNCONFIRMED(false, 0),
+        DISCOVERY_FAILED(false, 0),
+        TARGETS_DIFFER(false, 0);
 
         private final boolean stopsTraffic;
         private final int delaySeconds;

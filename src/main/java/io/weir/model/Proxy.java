@@ -205,8 +205,7 @@ public record Proxy(
 
     /** Whether any target omits its port. Such a target is reached on the port that the client connected to. */
     public boolean hasTargetsWithoutPort() {
-        return listen.hasPorts()
-                && targets().anyMatch(target -> target.destination().port() == 0);
+        return listen.hasPorts() && targets().anyMatch(Rules::omitsPort);
     }
 
     /** Returns the host names that are used as targets or as the client addresses of source routes. */
@@ -229,7 +228,7 @@ public record Proxy(
                                 : Stream.of()));
     }
 
-    /** The host names of targets with their ports; a name can occur several times. */
+    /** The host names of targets with their ports, and each {@link TargetSource}; a name can occur several times. */
     public Stream<Destination.Named> names() {
         return names(targets());
     }

@@ -247,7 +247,7 @@ public final class Rules {
     /** Reports each target that omits its port, which is an error if the proxy listens on a single port. */
     private static void checkListenerPort(int proxy, Group group, Consumer<Contradiction> found) {
         for (Target target : group.targets()) {
-            if (target.destination().port() == 0) {
+            if (omitsPort(target)) {
                 found.accept(new NoPort(proxy, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
             }
         }
@@ -260,11 +260,17 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             if (proxy.listen().hasPorts() && proxy.isChecked(settings)) {
                 proxy.targets()
-                        .filter(target -> target.destination().port() == 0)
+                        .filter(Rules::omitsPort)
                         .filter(target -> lacksPort(target.healthCheck().orElse(proxy.healthDefaults(settings))))
                         .forEach(target -> found.accept(new NoPort(number, target.destination(), NoPort.Why.CHECKED)));
             }
         }
+    }
+
+    /** Whether a target gets the port that the client connected to. A source supplies the ports of its targets. */
+    static boolean omitsPort(Target target) {
+        return target.destination().port() == 0
+                && TargetSource.of(target.destination()).isEmpty();
     }
 
     private static boolean lacksPort(HealthCheck check) {

@@ -29,6 +29,7 @@ import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Settings.OnStop;
 import io.weir.node.checks.TargetProbes;
+import io.weir.node.discovery.Discovery;
 import io.weir.node.host.DsrCheckRoutes;
 import io.weir.node.host.EndpointProbes;
 import io.weir.node.host.HostListeners;
@@ -41,6 +42,7 @@ import io.weir.node.host.PinOwnership;
 import io.weir.node.host.ReadyFile;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.ServerMacs;
+import io.weir.node.host.StateDirectory;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.operations.NodeStats;
 import io.weir.node.operations.StoredClients;
@@ -83,6 +85,7 @@ public final class Node implements AutoCloseable {
     final DataPathCounts counts;
     final Engine engine;
     final StateStore stateStore;
+    final Discovery discovery;
     final TargetProbes probes;
     final FlowStatistics statistics;
     final Diagnosis diagnosis;
@@ -165,11 +168,15 @@ public final class Node implements AutoCloseable {
 
         // 3. Connect the sources of events: the host's network, health checks, flows and keepalived.
         watchNetwork(desired);
+        DnsResolver resolver = new DnsResolver();
+        this.discovery =
+                new Discovery(engine::tell, resolver, file, StateDirectory.file("discovered", pinPath), engine::now);
         this.probes = resources.add(
                 new TargetProbes(
                         engine,
-                        new DnsResolver(),
+                        resolver,
                         settings.control().dnsCache(),
+                        discovery,
                         new DsrCheckRoutes(dataplane.checks())::put),
                 TargetProbes::close);
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
@@ -214,7 +221,7 @@ public final class Node implements AutoCloseable {
         // 5. Join the cluster. The cluster service is added to the resources a second time, because resources close in
         //    reverse order, and the node must leave the cluster before the components of steps 2 to 4 are closed.
         this.shared = resources.add(
-                new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
+                new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, discovery, counts),
                 SharedConfiguration::close);
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {

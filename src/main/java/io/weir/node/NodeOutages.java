@@ -60,7 +60,9 @@ final class NodeOutages {
                         Kind.STATE_NOT_STORED,
                         () -> node.stateStore
                                 .trouble()
-                                .or(() -> node.shared.revisions().flatMap(RevisionService::storageError)))
+                                .or(() -> node.shared.revisions().flatMap(RevisionService::storageError))
+                                .or(node.discovery::storageError))
+                .add(Kind.DISCOVERY_FAILED, node.discovery::outages)
                 .addSingle(
                         Kind.ACCESS_LOG_LOSS,
                         () -> node.statistics

@@ -10,20 +10,31 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.xbill.DNS.AAAARecord;
 import org.xbill.DNS.ARecord;
 import org.xbill.DNS.ExtendedResolver;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Resolver;
 import org.xbill.DNS.ResolverConfig;
+import org.xbill.DNS.SRVRecord;
+import org.xbill.DNS.Section;
 import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.TextParseException;
 import org.xbill.DNS.Type;
@@ -44,6 +55,9 @@ public final class DnsResolver implements NameResolver {
     private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(2);
     private static final int TRIES = 2;
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
+
+    /** The largest DNS message over UDP without EDNS (RFC 1035, section 2.3.4). */
+    private static final int PLAIN_UDP_BYTES = 512;
 
     private final HostsFile hosts;
     private Optional<FileTime> configured = Optional.empty();
@@ -101,7 +115,9 @@ public final class DnsResolver implements NameResolver {
         if (session.isEmpty() || !modified.equals(configured)) {
             ResolverConfig.refresh();
             configured = modified;
-            session = Optional.of(session(ResolverConfig.getCurrentConfig()));
+            session = Optional.of(session(
+                    ResolverConfig.getCurrentConfig(),
+                    new ExtendedResolver(servers(ResolverConfig.getCurrentConfig()))));
         }
         return session.get();
     }
@@ -114,9 +130,11 @@ public final class DnsResolver implements NameResolver {
         }
     }
 
-    private static LookupSession session(ResolverConfig config) {
-        ExtendedResolver servers = new ExtendedResolver(
-                config.servers().stream().map(DnsResolver::server).toArray(Resolver[]::new));
+    private static Resolver[] servers(ResolverConfig config) {
+        return config.servers().stream().map(DnsResolver::server).toArray(Resolver[]::new);
+    }
+
+    private static LookupSession session(ResolverConfig config, ExtendedResolver servers) {
         servers.setRetries(TRIES);
         servers.setTimeout(LOOKUP_TIMEOUT);
         return LookupSession.builder()
@@ -132,6 +150,70 @@ public final class DnsResolver implements NameResolver {
         SimpleResolver server = new SimpleResolver(address);
         server.setTimeout(SERVER_TIMEOUT);
         return server;
+    }
+
+    /**
+     * Repeats a large answer over TCP even if it is not marked as truncated, because Consul by default drops the records
+     * that do not fit without saying so. Each answer would then have other targets.
+     */
+    @Override
+    public CompletableFuture<ServiceAnswer> services(String name) {
+        session(); // reads a changed resolv.conf
+        return services(name, ResolverConfig.getCurrentConfig(), false);
+    }
+
+    private static CompletableFuture<ServiceAnswer> services(String name, ResolverConfig config, boolean byTcp) {
+        // A session returns only the answer's records, so keep the whole response too.
+        AtomicReference<Message> last = new AtomicReference<>(new Message());
+        ExtendedResolver servers = new ExtendedResolver(servers(config)) {
+            @Override
+            public CompletionStage<Message> sendAsync(Message query, Executor executor) {
+                return super.sendAsync(query, executor).thenApply(response -> last.updateAndGet(_ -> response));
+            }
+        };
+        servers.setTCP(byTcp);
+        LookupSession session = session(config, servers);
+        return CompletableFuture.completedFuture(name)
+                .thenCompose(text -> session.lookupAsync(Name.fromConstantString(text), Type.SRV))
+                .orTimeout(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .handle((result, failure) -> failure == null
+                        ? services(result.getRecords(), Objects.requireNonNull(last.get()))
+                        : new ServiceAnswer.Failed(why(result(failure, Type.SRV))))
+                .thenCompose(answer ->
+                        byTcp || Objects.requireNonNull(last.get()).numBytes() <= PLAIN_UDP_BYTES
+                                ? CompletableFuture.completedFuture(answer)
+                                : services(name, config, true)
+                                        .thenApply(whole -> whole instanceof ServiceAnswer.Found ? whole : answer));
+    }
+
+    private static String why(Result failure) {
+        return failure instanceof Result.Nothing nothing ? nothing.why() : ((Result.Failed) failure).why();
+    }
+
+    private static ServiceAnswer services(List<Record> records, Message response) {
+        if (response.getHeader().getFlag(Flags.TC)) {
+            return new ServiceAnswer.Failed("the answer is truncated even over TCP");
+        }
+        Map<Name, List<Record>> additional =
+                response.getSection(Section.ADDITIONAL).stream().collect(Collectors.groupingBy(Record::getName));
+        List<ServiceAnswer.Service> services = new ArrayList<>();
+        boolean isAbsent = false;
+        for (Record record : records) {
+            if (record instanceof SRVRecord srv && srv.getTarget().equals(Name.root)) {
+                isAbsent = true;
+            } else if (record instanceof SRVRecord srv && srv.getPort() != 0) {
+                Result addresses = found(additional.getOrDefault(srv.getTarget(), List.of()), Type.A);
+                services.add(new ServiceAnswer.Service(
+                        srv.getTarget().canonicalize().toString(),
+                        srv.getPort(),
+                        srv.getPriority(),
+                        srv.getWeight(),
+                        addresses instanceof Result.Found usable ? usable.addresses() : List.of()));
+            }
+        }
+        return services.isEmpty() && !isAbsent
+                ? new ServiceAnswer.Failed(none(Type.SRV))
+                : new ServiceAnswer.Found(services);
     }
 
     private static CompletableFuture<Result> ask(LookupSession session, Name name, int type) {
@@ -168,6 +250,10 @@ public final class DnsResolver implements NameResolver {
     }
 
     private static String none(int type) {
-        return type == Type.A ? "the name has no IPv4 address" : "the name has no IPv6 address";
+        return switch (type) {
+            case Type.A -> "the name has no IPv4 address";
+            case Type.AAAA -> "the name has no IPv6 address";
+            default -> "the name has no SRV record with a port";
+        };
     }
 }

@@ -11,6 +11,11 @@ public interface NameResolver {
     /** Looks up both address families. The future never fails, and completes within seconds. */
     CompletableFuture<Answer> resolve(String host);
 
+    /** Looks up SRV records. The future never fails, and completes within seconds. */
+    default CompletableFuture<ServiceAnswer> services(String name) {
+        return CompletableFuture.completedFuture(new ServiceAnswer.Failed("this resolver has no SRV records"));
+    }
+
     /**
      * Returns a value that changes whenever /etc/hosts changes. The caller polls this value, and after a change
      * resolves its names without waiting for their refresh interval. Never blocks for long.

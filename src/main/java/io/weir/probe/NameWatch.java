@@ -33,6 +33,15 @@ public final class NameWatch implements AutoCloseable {
     /** Receives the results. Calls come from one thread at a time, and in order. They must not block. */
     public interface Sink {
 
+        /** For a caller that polls {@link NameWatch#status}. */
+        Sink NONE = new Sink() {
+            @Override
+            public void resolved(NameStatus status) {}
+
+            @Override
+            public void failed(NameStatus status) {}
+        };
+
         /** Called when a lookup has found addresses, even if they have not changed. */
         void resolved(NameStatus status);
 

@@ -9,6 +9,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyProtocol;
 import io.weir.model.Target;
+import io.weir.model.TargetSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,8 +38,10 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
      * @param defaults the check's settings if the target has no health check of its own
      */
     public static Probe of(Target target, Endpoint address, HealthCheck defaults) {
-        Optional<String> name =
-                target.destination() instanceof Destination.Named named ? Optional.of(named.host()) : Optional.empty();
+        Optional<String> name = target.destination() instanceof Destination.Named named
+                        && TargetSource.of(named).isEmpty()
+                ? Optional.of(named.host())
+                : Optional.empty();
         return new Probe(address, name, target.healthCheck().orElse(defaults));
     }
 
@@ -50,6 +53,11 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
         return new Probe(target, name, check.withCodes(codes));
+    }
+
+    /** Returns a copy that uses this host name, unless the check already has one. */
+    public Probe orName(String host) {
+        return name.isPresent() ? this : new Probe(target, Optional.of(host.replaceFirst("\\.$", "")), check);
     }
 
     /** Returns how the check connects: directly by default, or like client traffic after {@link #behind}. */

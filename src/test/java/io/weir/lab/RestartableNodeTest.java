@@ -37,6 +37,14 @@ class RestartableNodeTest {
 
     @Nested
     @Order(2)
+    class DiscoveredTargets extends DiscoveryCases {
+        DiscoveredTargets() {
+            super(node);
+        }
+    }
+
+    @Nested
+    @Order(3)
     class RemovedListeners extends RemovedListenerCases {
         RemovedListeners() {
             super(node);
@@ -45,7 +53,7 @@ class RestartableNodeTest {
 
     /** Runs last, because it changes the client's routes. */
     @Nested
-    @Order(3)
+    @Order(4)
     class Outsiders extends OutsiderCases {
         Outsiders() {
             super(node);

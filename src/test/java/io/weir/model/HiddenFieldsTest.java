@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.CompiledClass;
 import io.weir.config.ConfigFile;
+import io.weir.engine.BackupMarks;
 import io.weir.probe.Probe;
 import io.weir.stats.Connections;
 import java.lang.classfile.CodeElement;
@@ -126,7 +127,9 @@ class HiddenFieldsTest {
                                 type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
-                .isSubsetOf(CREATORS.keySet().stream().map(Class::getName).toList());
+                .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
+                        .map(Class::getName)
+                        .toList());
     }
 
     /**

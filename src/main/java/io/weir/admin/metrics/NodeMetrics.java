@@ -7,12 +7,15 @@ import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.Destination;
+import io.weir.model.Endpoint;
 import io.weir.model.Heap;
 import io.weir.model.Outage;
 import io.weir.model.Settings.XdpMode;
 import io.weir.model.SourceRoute.Source;
+import io.weir.model.TargetSource;
 import io.weir.policy.VipRole;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +58,7 @@ record NodeMetrics(
             }
         });
         addHostNames(page, snapshot);
+        addSources(page, snapshot);
         MetricFamily results = page.counter("lb_config_reloads_total", "Configuration reloads.", "result");
         for (ReloadCounts.Result result : ReloadCounts.Result.values()) {
             results.add(reloads.count(result), result.word());
@@ -69,6 +73,25 @@ record NodeMetrics(
                         (instance, role) -> ROLES.forEach(word -> roles.add(word.equals(role.word()), instance, word)));
     }
 
+    private static void addSources(Page page, Snapshot snapshot) {
+        MetricFamily family = page.gauge(
+                "lb_discovered_targets",
+                "The number of targets from SRV records or from a file.",
+                "proxy_name",
+                "source");
+        for (ProxyStatus status : snapshot.proxies()) {
+            Map<String, Set<Endpoint>> sources = new TreeMap<>();
+            status.allTargets()
+                    .forEach(target -> TargetSource.of(target.target().destination())
+                            .ifPresent(source -> {
+                                Set<Endpoint> endpoints = sources.computeIfAbsent(source.text(), _ -> new HashSet<>());
+                                target.endpoint().ifPresent(endpoints::add);
+                            }));
+            sources.forEach((source, endpoints) ->
+                    family.add(endpoints.size(), status.proxy().name(), source));
+        }
+    }
+
     private void addHostNames(Page page, Snapshot snapshot) {
         MetricFamily family = page.gauge(
                 "lb_dns_resolution_status",
@@ -78,7 +101,8 @@ record NodeMetrics(
         for (ProxyStatus status : snapshot.proxies()) {
             Map<String, Boolean> names = new TreeMap<>();
             status.allTargets().forEach(target -> {
-                if (target.target().destination() instanceof Destination.Named named) {
+                if (target.target().destination() instanceof Destination.Named named
+                        && TargetSource.of(named).isEmpty()) {
                     names.merge(named.host(), target.endpoint().isPresent(), Boolean::logicalOr);
                 }
             });

@@ -10,7 +10,9 @@ import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
+import io.weir.model.TargetSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
@@ -66,6 +68,7 @@ record OneTargetRoutes(ManagedNode node) {
     private List<Target> added(Request request, Proxy proxy) {
         List<Target> others = proxy.defaultGroup().targets();
         Target target = parsed(request.path("target"), proxy);
+        node.requireKnownFiles(Stream.of(target));
         if (others.stream().anyMatch(other -> other.destination().equals(target.destination()))) {
             throw new HttpError(
                     409,
@@ -120,7 +123,10 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     private Target parsed(String text, Proxy proxy) {
-        return ConfigCodec.checked(() -> ConfigParts.group(text, node.settings(), proxy))
+        Object tree = TargetSource.parse(text)
+                .<Object>map(source -> Map.of(source.kind().key(), source.location()))
+                .orElse(text);
+        return ConfigCodec.checked(() -> ConfigParts.group(tree, node.settings(), proxy))
                 .targets()
                 .getFirst();
     }

@@ -71,6 +71,7 @@ record ProxyRoutes(ManagedNode node) {
 
     private RouteResponse add(Request request) {
         Proxy proxy = ConfigParts.proxy(request.body(), node.settings());
+        node.requireKnownFiles(proxy.targets());
         requireHeap(node, HeapNeed.of(proxy, node.settings()));
         node.operations().proxies().add(proxy);
         return RouteResponse.created(find(proxy.name()), Route.API + "proxies/" + proxy.name());
@@ -112,6 +113,7 @@ record ProxyRoutes(ManagedNode node) {
      */
     static Group group(ManagedNode node, Request request, Proxy owner, int replaced) {
         Group group = ConfigParts.group(request.body(), node.settings(), owner);
+        node.requireKnownFiles(group.targets().stream());
         if (group.targets().size() > replaced) {
             requireHeap(node, HeapNeed.of(group, node.settings()));
         }

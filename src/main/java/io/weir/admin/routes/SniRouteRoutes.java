@@ -86,7 +86,9 @@ record SniRouteRoutes(ManagedNode node) {
 
     private SniRoute sent(Request request) {
         Proxy owner = proxy(request);
-        return ConfigParts.sniRoute(request.body(), node.settings(), owner);
+        SniRoute route = ConfigParts.sniRoute(request.body(), node.settings(), owner);
+        node.requireKnownFiles(route.group().targets().stream());
+        return route;
     }
 
     /** Finds the SNI route that the request's URL refers to. */

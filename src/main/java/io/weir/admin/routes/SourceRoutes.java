@@ -51,6 +51,7 @@ record SourceRoutes(ManagedNode node) {
         String proxy = request.path("name");
         Proxy owner = node.proxy(proxy).proxy();
         SourceRoute route = ConfigParts.sourceRoute(request.body(), node.settings(), owner);
+        node.requireKnownFiles(route.group().targets().stream());
         ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));
         node.operations().routes(proxy).add(route);
         String path = Route.API + "proxies/" + proxy + "/routes/"

@@ -4,6 +4,7 @@ import io.weir.admin.ManagedNode;
 import io.weir.api.CircuitReport;
 import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
+import io.weir.engine.BackupMarks;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.DrainStatus;
 import io.weir.engine.GroupName;
@@ -41,7 +42,7 @@ public final class TargetViews {
      * The health and weight of one target.
      *
      * @param targetId the address and port, or the host name and port while the name is unresolved
-     * @param destination the target as configured
+     * @param destination the target as configured; for a discovered target, its source, such as {@code file:web.json}
      * @param name the target's {@code :name}, or null
      * @param source the prefix or host name of the target's source route, or null
      * @param sniHostname the server name of the target's SNI route, or null
@@ -153,21 +154,25 @@ public final class TargetViews {
             List<TargetHealthView> views = new ArrayList<>();
             proxy.targets()
                     .forEach(target -> views.add(view(
-                            new GroupName(name, Optional.empty()), proxy.proxy().defaultGroup(), target)));
+                            new GroupName(name, Optional.empty()),
+                            proxy.proxy().defaultGroup(),
+                            proxy.targets(),
+                            target)));
             for (RouteStatus route : proxy.routes()) {
                 GroupName group = new GroupName(name, Optional.of(route.route().source()));
                 route.targets()
-                        .forEach(target -> views.add(view(group, route.route().group(), target)));
+                        .forEach(target -> views.add(view(group, route.route().group(), route.targets(), target)));
             }
             for (SniRouteStatus route : proxy.sniRoutes()) {
                 GroupName group = GroupName.of(name, route.route());
                 route.targets()
-                        .forEach(target -> views.add(view(group, route.route().group(), target)));
+                        .forEach(target -> views.add(view(group, route.route().group(), route.targets(), target)));
             }
             return views;
         }
 
-        private TargetHealthView view(GroupName name, Group group, TargetStatus status) {
+        private TargetHealthView view(GroupName name, Group group, List<TargetStatus> all, TargetStatus status) {
+            boolean isBackup = BackupMarks.isBackup(group, all, status);
             Optional<TargetHealth> known =
                     status.endpoint().map(endpoint -> health.get(new ProxyTarget(name.proxy(), endpoint)));
             Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
@@ -193,12 +198,12 @@ public final class TargetViews {
                     names(checkers, node.cluster()::nameOf),
                     status.target().weight(),
                     status.weight(),
-                    reason(status, kind, options)
+                    reason(status, kind, isBackup)
                             + open.map(count -> "; " + load(count, limit.orElseThrow()))
                                     .orElse(""),
                     kind,
                     cause(status.reason()),
-                    options.backup(),
+                    isBackup,
                     open,
                     limit);
         }
@@ -221,14 +226,14 @@ public final class TargetViews {
                     && proxy.proxy().algorithm(node.settings()) == Algorithm.ROUND_ROBIN;
         }
 
-        private String reason(TargetStatus status, ReasonKind kind, TargetOptions options) {
+        private String reason(TargetStatus status, ReasonKind kind, boolean isBackup) {
             List<String> parts = new ArrayList<>();
             parts.add(
                     kind == ReasonKind.ROUND_ROBIN
                             ? "round robin"
                             : status.reason().text());
             if (!(status.reason() instanceof Weights.Reason.Excluded excluded)) {
-                if (options.backup()) {
+                if (isBackup) {
                     parts.addFirst("backup, serving");
                 }
             } else if (proxy.proxy().option(ProxyOption.STORED_PERSISTENCE).isPresent()

@@ -30,6 +30,7 @@ import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
+import io.weir.model.TargetSource;
 import io.weir.node.Daemon;
 import io.weir.node.Node;
 import io.weir.node.RunRequest;
@@ -312,7 +313,12 @@ public final class LocalServices implements CommandServices {
             Map<String, String> wrong = new LinkedHashMap<>();
             file.hosts().forEach((path, host) -> {
                 if (refused.hosts().containsKey(host)) {
-                    wrong.put(path, refused.hosts().get(host) + "; correct the name, or add it to DNS");
+                    wrong.put(
+                            path,
+                            refused.hosts().get(host)
+                                    + (TargetSource.parse(host).isPresent()
+                                            ? ""
+                                            : "; correct the name, or add it to DNS"));
                 }
             });
             throw wrong.isEmpty()

@@ -9,6 +9,7 @@ import io.weir.admin.routes.TrafficRoutes.VolumeView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
+import io.weir.model.TargetSource;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -105,7 +106,11 @@ public record TargetRow(
                 Stream.concat(Stream.of("  TARGET"), headings.stream()).toArray(String[]::new);
         for (TargetRow row : rows) {
             String target = "  " + row.health.targetId()
-                    + row.health.name().map(name -> " " + name).orElse("");
+                    + row.health.name().map(name -> " " + name).orElse("")
+                    + TargetSource.parse(row.health.destination())
+                            .filter(source -> !source.text().equals(row.health.targetId()))
+                            .map(source -> " from " + source.text())
+                            .orElse("");
             List<Object> line = new ArrayList<>(cells.apply(row));
             line.addFirst(target);
             tables.computeIfAbsent(row.group(), _ -> new Table(heading)).row(line.toArray());

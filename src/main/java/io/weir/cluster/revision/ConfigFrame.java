@@ -48,6 +48,9 @@ public sealed interface ConfigFrame {
     /** A hash of the sender's running configuration. Sent every second, even if configuration sharing is off. */
     record Serves(String fingerprint, boolean hasRevisions) implements ConfigFrame {}
 
+    /** A hash of each list of discovered targets, by the hash of its source. Sent every second, if there are any. */
+    record Discovers(Map<String, String> lists) implements ConfigFrame {}
+
     /** Asks a peer for the text of its running configuration, which it returns in {@link Served}. */
     record Show() implements ConfigFrame {}
 
@@ -65,14 +68,15 @@ public sealed interface ConfigFrame {
             case Want(var ids) -> List.of("want", String.join(" ", ids));
             case Copy(var revision) -> List.of("copy", revision.stored());
             case Serves(var hash, var hasRevisions) -> List.of("serves", hash, String.valueOf(hasRevisions));
+            case Discovers(var lists) -> List.of("discovers", pairs(lists));
             case Show() -> List.of("show");
             case Served(var text) -> List.of("served", text);
             case Forget(var node) -> List.of("forget", node.name());
         };
     }
 
-    private static String pairs(Map<String, Long> counts) {
-        return counts.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
+    private static String pairs(Map<String, ?> values) {
+        return values.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
     }
 
     default byte[] bytes() {
@@ -125,6 +129,10 @@ public sealed interface ConfigFrame {
             case "want" -> new Want(words(texts.get(1)));
             case "copy" -> new Copy(Revision.parse(texts.get(1)));
             case "serves" -> new Serves(texts.get(1), Boolean.parseBoolean(texts.get(2)));
+            case "discovers" ->
+                new Discovers(words(texts.get(1)).stream()
+                        .map(pair -> pair.split("=", 2))
+                        .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1], (first, _) -> first)));
             case "show" -> new Show();
             case "served" -> new Served(texts.get(1));
             case "forget" -> new Forget(new NodeId(texts.get(1)));

@@ -16,9 +16,12 @@ import io.weir.model.PortRange;
 import io.weir.model.Settings;
 import io.weir.model.Target;
 import io.weir.model.TargetOptions;
+import io.weir.model.TargetSource;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -51,20 +54,33 @@ public final class TargetKeys {
                     TargetKeys::address, Endpoint::scopedAddress, "write an IPv4 or IPv6 address as a string")
             .checked(TargetKeys::refuseNoHost);
 
+    private static final Kind<TargetSource> SRV = Kind.parsed(
+            name -> TargetSource.srv(HostName.parse(name)),
+            TargetSource::location,
+            "write a DNS name such as \"_pg._tcp.example.com\"");
+
+    private static final Kind<TargetSource> FILE =
+            Kind.path().checked(TargetKeys::refuseOddPath).as(TargetSource::file, source -> Path.of(source.location()));
+
+    /** The keys that say where a target is. A target has exactly one of them. */
+    private static final List<String> PLACES = List.of("ip", "host", "srv", "file");
+
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
     /** Used to write a target and its JSON schema. To parse one, use {@link #read}, which applies proxy defaults. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())
-            .first("ip", "host")
+            .first("ip", "host", "srv", "file")
             .named(
                     "Target",
                     JsonSchema.inOrder(
                             "oneOf",
-                            JsonSchema.either("ip", "host"),
+                            PLACES.stream()
+                                    .map(key -> Map.of("required", List.of(key)))
+                                    .toList(),
                             "description",
-                            "An address, or a DNS name; in a group all targets have a weight, or none"));
+                            "An address, a DNS name, SRV records or a file of targets; in a group all targets have a weight, or none"));
 
     private TargetKeys() {}
 
@@ -126,12 +142,14 @@ public final class TargetKeys {
         Optional<HealthCheck> check = keys.key("health-check", "HEALTH-CHECK of this target")
                 .maybe(healthCheck, "the proxy's", Target::healthCheck);
         TargetOptions options = options(member.part(Member::options));
-        boolean isOptional = member.key("optional", "a start or a change succeeds while its `:host` has no address")
+        boolean isOptional = member.key(
+                        "optional",
+                        "a start or a change succeeds while its `:host`, `:srv` or `:file` gives no address")
                 .maybe(Kind.flag(), "`false`", one -> Optional.of(true).filter(_ -> one.isOptional()))
                 .orElse(false);
         keys.close();
         if (isOptional && keys.has("ip")) {
-            keys.refuse("optional", "only a target with a :host can lack an address; leave it out");
+            keys.refuse("optional", "only a target with a :host, :srv or :file can lack an address; leave it out");
         }
         return new Draft(
                 member,
@@ -167,6 +185,11 @@ public final class TargetKeys {
                         Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
                         "with several ports in `:listen`, the one that the client asked for",
                         target -> Optional.of(target.destination().port()).filter(number -> number != 0));
+        if (keys.has("srv") || keys.has("file")) {
+            return keys.has("port")
+                    ? keys.refuse("port", "the SRV records or the file give each target its port; leave it out")
+                    : Optional.of(0);
+        }
         if (keys.has("port")) {
             return port;
         }
@@ -191,30 +214,53 @@ public final class TargetKeys {
         Optional<Endpoint> address = keys.key("ip", "IPv4 or IPv6 address")
                 .maybe(
                         ADDRESS,
-                        "this or `:host`",
+                        "this, `:host`, `:srv` or `:file`",
                         target -> target.destination() instanceof Destination.Fixed fixed
                                 ? Optional.of(fixed.endpoint())
                                 : Optional.empty());
         Optional<String> host = keys.key("host", "DNS name: each A and AAAA record is a target")
-                .maybe(HOST, "this or `:ip`", target -> named(target).map(Destination.Named::host));
+                .maybe(
+                        HOST,
+                        "none",
+                        target -> named(target)
+                                .filter(name -> TargetSource.of(name).isEmpty())
+                                .map(Destination.Named::host));
+        Optional<TargetSource> srv = keys.key("srv", "DNS name whose SRV records list the targets")
+                .maybe(SRV, "none", target -> source(target, TargetSource.Kind.SRV));
+        Optional<TargetSource> file = keys.key("file", "watched file that lists the targets")
+                .maybe(FILE, "none", target -> source(target, TargetSource.Kind.FILE));
         Optional<Duration> refresh = keys.key("dns-refresh-seconds", "how often the name is resolved")
                 .maybe(
                         REFRESH,
                         "" + DNS_REFRESH.toSeconds(),
                         target -> named(target).map(Destination.Named::refresh));
-        if (keys.has("ip") == keys.has("host")) {
+        List<String> places = PLACES.stream().filter(keys::has).toList();
+        if (places.size() != 1) {
             return keys.refuse(
-                    keys.has("ip")
-                            ? "found both :ip and :host; a target has one of them"
-                            : "found neither :ip nor :host; a target has one of them");
+                    places.isEmpty()
+                            ? "found neither :ip nor :host; a target has one of them, or :srv or :file"
+                            : "found both :" + places.get(0) + " and :" + places.get(1) + "; a target has one of them");
         }
         if (keys.has("ip") && refresh.isPresent()) {
             keys.refuse("dns-refresh-seconds", "only a target with a :host is resolved");
         }
         Optional<Destination> fixed = address.flatMap(
                 found -> port.map(at -> new Destination.Fixed(new Endpoint(found.address(), found.zone(), at))));
-        return fixed.or(() ->
-                host.flatMap(name -> port.map(at -> new Destination.Named(name, at, refresh.orElse(DNS_REFRESH)))));
+        return fixed.or(() -> srv.or(() -> file).map(source -> source.destination(refresh.orElse(DNS_REFRESH))))
+                .or(() -> host.flatMap(
+                        name -> port.map(at -> new Destination.Named(name, at, refresh.orElse(DNS_REFRESH)))));
+    }
+
+    private static Optional<TargetSource> source(Target target, TargetSource.Kind kind) {
+        return TargetSource.of(target.destination()).filter(source -> source.kind() == kind);
+    }
+
+    private static Optional<Path> refuseOddPath(Value value, Path path) {
+        Path plain = path.normalize();
+        return plain.startsWith("..") || !plain.toString().matches("\\P{Cntrl}*[^/\\p{Cntrl}]")
+                ? value.refuseFor(
+                        "write the absolute path of the file, or its path below the directory of the configuration file")
+                : Optional.of(plain);
     }
 
     private static Optional<Destination.Named> named(Target target) {

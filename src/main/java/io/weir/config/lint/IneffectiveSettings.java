@@ -22,6 +22,7 @@ import io.weir.model.ProxyOption;
 import io.weir.model.Rules;
 import io.weir.model.Target;
 import io.weir.model.TargetOptions;
+import io.weir.model.TargetSource;
 import io.weir.model.WebOrigin;
 import io.weir.model.WhenNoName;
 import java.util.List;
@@ -112,7 +113,12 @@ public final class IneffectiveSettings {
     private void poolKeys(String path, Proxy proxy) {
         boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
         if (proxy.groups().flatMap(group -> group.options().values().stream()).noneMatch(TargetOptions::backup)) {
-            unused(path, "without a target with :backup true", "min-targets", "use-backups", "failback");
+            // The priorities of SRV records can make backups.
+            if (proxy.names()
+                    .flatMap(name -> TargetSource.of(name).stream())
+                    .noneMatch(source -> source.kind() == TargetSource.Kind.SRV)) {
+                unused(path, "without a target with :backup true", "min-targets", "use-backups", "failback");
+            }
         } else if (!proxy.isChecked(desired.settings())) {
             warn(path, "its backups never take over without health checks: give it a :health-check");
         }

@@ -53,7 +53,7 @@ final class ConfigValidation {
                     throw refusal(contradiction, desired.proxies());
                 });
         fresh.forEach(proxy -> refuseUnresolved(proxy, Optional.ofNullable(named.get(proxy.name())), state.observed()));
-        if (!state.observed().names().isEmpty()
+        if (!(state.observed().names().isEmpty() && state.observed().sources().isEmpty())
                 && fresh.stream().anyMatch(proxy -> proxy.names().findAny().isPresent())) {
             refuseTooManyAddresses(desired, state.observed());
         }
@@ -90,8 +90,13 @@ final class ConfigValidation {
     private static void refuseTooManyAddresses(Desired desired, Observed observed) {
         AddressRoom room = AddressRoom.of(desired, Heap.LIMIT);
         long need = observed.names().entrySet().stream()
-                .mapToLong(name -> room.need(name.getKey(), name.getValue().size()))
-                .sum();
+                        .mapToLong(
+                                name -> room.need(name.getKey(), name.getValue().size()))
+                        .sum()
+                + observed.sources().entrySet().stream()
+                        .mapToLong(source -> room.need(
+                                source.getKey(), source.getValue().members().size()))
+                        .sum();
         if (need > room.bytes()) {
             throw new RefusedException(Reason.NO_ROOM, room.shortage(need));
         }

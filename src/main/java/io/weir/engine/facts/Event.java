@@ -238,6 +238,9 @@ public sealed interface Event {
         }
     }
 
+    /** The lists of all sources that have one, by the text of the source. */
+    record Discovered(Map<String, Listing> sources) implements Fact {}
+
     /** Changed results of health checks. An empty value means that the target is no longer checked. */
     record HealthChanged(Map<ProxyTarget, Optional<Checked>> targets) implements Fact {
 

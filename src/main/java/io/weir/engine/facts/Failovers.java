@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.engine.facts;
 
+import io.weir.engine.BackupMarks;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Cluster;
@@ -80,7 +81,7 @@ public final class Failovers {
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
         int serving = IntStream.range(0, targets.size())
-                .filter(i -> group.options(targets.get(i).target()).backup() && serves(proxy, targets.get(i)))
+                .filter(i -> BackupMarks.isBackup(group, targets, targets.get(i)) && serves(proxy, targets.get(i)))
                 .findFirst()
                 .orElse(-1);
         for (int i = 0; i < targets.size(); i++) {
@@ -88,8 +89,7 @@ public final class Failovers {
             Optional<ProxyTarget> key = target.endpoint().map(endpoint -> new ProxyTarget(proxy, endpoint));
             if (serves(proxy, target)) {
                 key.ifPresent(needed::add);
-            } else if (serving >= 0
-                    && (i < serving || !group.options(target.target()).backup())) {
+            } else if (serving >= 0 && (i < serving || !BackupMarks.isBackup(group, targets, target))) {
                 key.ifPresent(replaced::add);
             }
         }

@@ -119,6 +119,32 @@ final class HealthFold {
                 own, state.checks().localFaults(), state.checks().reports());
     }
 
+    /**
+     * Applies new lists of discovered targets. A target that joins a checked proxy waits for its first check, and then
+     * starts slowly. That includes a target that returns, because its address may now belong to another server.
+     */
+    static State discovered(State state, Map<String, Listing> sources, long now) {
+        State next = state.with(state.observed().withSources(sources));
+        Set<ProxyTarget> joined = new HashSet<>();
+        state.desired()
+                .ifPresent(desired -> desired.proxies().stream()
+                        .filter(proxy -> proxy.isChecked(desired.settings())
+                                && proxy.names().anyMatch(name -> sources.containsKey(name.host())))
+                        .forEach(proxy -> {
+                            Set<Endpoint> before = TargetEndpoints.endpoints(proxy, state.observed())
+                                    .collect(Collectors.toSet());
+                            TargetEndpoints.endpoints(proxy, next.observed())
+                                    .filter(endpoint -> !before.contains(endpoint))
+                                    .forEach(endpoint -> joined.add(new ProxyTarget(proxy.name(), endpoint)));
+                        }));
+        State marked = next.withConfiguredTargetsOnly().withUnchecked(joined);
+        Map<ProxyTarget, Long> backSince = new HashMap<>(marked.conditions().backSince());
+        joined.stream()
+                .filter(target -> marked.checks().is(target, Status.UNKNOWN))
+                .forEach(target -> backSince.put(target, now));
+        return marked.with(marked.conditions().withBackSince(backSince));
+    }
+
     /** Stores health check results, and begins slow start for targets that are no longer down. */
     private static State with(State state, CheckResults results, Set<ProxyTarget> changed, long now) {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(state.conditions().health());
@@ -136,6 +162,8 @@ final class HealthFold {
                 backSince.remove(target);
             } else if (after.isPresent() && isDown(before, state.checks().doubt(target))) {
                 backSince.put(target, now);
+            } else if (state.checks().is(target, Status.UNKNOWN)) {
+                backSince.replace(target, now); // a discovered target's slow start counts from its first check
             }
         }
         return state.with(results).with(state.conditions().withHealth(health).withBackSince(backSince));

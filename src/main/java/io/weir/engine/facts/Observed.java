@@ -1,6 +1,7 @@
 package io.weir.engine.facts;
 
 import io.weir.model.Cidr;
+import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
@@ -19,26 +20,41 @@ import java.util.Set;
  * @param paths the interface that leads to each target
  * @param names the addresses of host names
  * @param former each name's earlier addresses. Weir keeps their health and drain state, in case DNS returns them again
+ * @param sources the discovered targets, by the text of their source
  */
 public record Observed(
         Optional<Map<String, Event.Link>> links,
         Optional<Map<Endpoint, String>> paths,
         Map<String, List<IpAddress>> names,
-        Map<String, List<IpAddress>> former) {
+        Map<String, List<IpAddress>> former,
+        Map<String, Listing> sources) {
 
-    public static final Observed NOTHING = new Observed(Optional.empty(), Optional.empty(), Map.of(), Map.of());
+    public static final Observed NOTHING =
+            new Observed(Optional.empty(), Optional.empty(), Map.of(), Map.of(), Map.of());
 
     public Observed {
         names = Map.copyOf(names);
         former = Map.copyOf(former);
+        sources = Map.copyOf(sources);
     }
 
     public Observed withLinks(Map<String, Event.Link> other) {
-        return new Observed(Optional.of(other), paths, names, former);
+        return new Observed(Optional.of(other), paths, names, former, sources);
     }
 
     Observed withPaths(Map<Endpoint, String> other) {
-        return new Observed(links, Optional.of(other), names, former);
+        return new Observed(links, Optional.of(other), names, former, sources);
+    }
+
+    Observed withSources(Map<String, Listing> other) {
+        return new Observed(links, paths, names, former, other);
+    }
+
+    /** Returns the targets that a destination's source lists; none for an address or a host name. */
+    public Listing listing(Destination destination) {
+        return destination instanceof Destination.Named named
+                ? sources.getOrDefault(named.host(), Listing.EMPTY)
+                : Listing.EMPTY;
     }
 
     public Observed withNames(Map<String, List<IpAddress>> more) {
@@ -49,7 +65,9 @@ public record Observed(
     public Observed withNames(Map<String, List<IpAddress>> more, Map<String, List<IpAddress>> moreFormer) {
         Map<String, List<IpAddress>> allNames = merged(names, more);
         Map<String, List<IpAddress>> allFormer = merged(former, moreFormer);
-        return allNames == names && allFormer == former ? this : new Observed(links, paths, allNames, allFormer);
+        return allNames == names && allFormer == former
+                ? this
+                : new Observed(links, paths, allNames, allFormer, sources);
     }
 
     private static Map<String, List<IpAddress>> merged(

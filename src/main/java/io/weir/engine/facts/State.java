@@ -150,7 +150,7 @@ public record State(
         return changed.withConfiguredTargetsOnly().withUnchecked(added);
     }
 
-    private State withUnchecked(Set<ProxyTarget> added) {
+    State withUnchecked(Set<ProxyTarget> added) {
         return added.isEmpty() ? this : with(HealthFold.withUnchecked(this, added));
     }
 
@@ -191,7 +191,7 @@ public record State(
     }
 
     /** Discards the runtime state of targets that are no longer configured. */
-    private State withConfiguredTargetsOnly() {
+    State withConfiguredTargetsOnly() {
         if (ConditionCopies.isEmpty(conditions) && peers.isEmpty() && checks.isEmpty() || desired.isEmpty()) {
             return this;
         }

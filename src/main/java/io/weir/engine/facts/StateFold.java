@@ -76,6 +76,7 @@ public final class StateFold {
             case Event.NetworkChanged _ -> state; // changes no state; the class Reconciliation handles it
             case Event.NamesResolved resolved ->
                 state.with(state.observed().withNames(resolved.addresses(), resolved.former()));
+            case Event.Discovered discovered -> HealthFold.discovered(state, discovered.sources(), now);
         };
     }
 

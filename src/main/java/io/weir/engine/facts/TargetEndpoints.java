@@ -21,6 +21,11 @@ public final class TargetEndpoints {
     public static List<Endpoint> endpoints(Target target, Observed observed) {
         return switch (target.destination()) {
             case Destination.Fixed fixed -> List.of(fixed.endpoint());
+            case Destination.Named named
+            when observed.sources().containsKey(named.host()) ->
+                observed.listing(named).members().stream()
+                        .map(Listing.Member::endpoint)
+                        .toList();
             case Destination.Named named -> endpoints(named, observed.names());
         };
     }
@@ -33,11 +38,14 @@ public final class TargetEndpoints {
                 .toList();
     }
 
-    /** Returns the endpoints to which a proxy's host names resolved earlier. DNS may return them again. */
+    /** Returns the endpoints to which a proxy's host names and sources resolved earlier. They may return. */
     static Stream<Endpoint> former(Proxy proxy, Observed observed) {
-        return observed.former().isEmpty()
+        return observed.former().isEmpty() && observed.sources().isEmpty()
                 ? Stream.of()
-                : proxy.names().flatMap(named -> endpoints(named, observed.former()).stream());
+                : proxy.names()
+                        .flatMap(named -> Stream.concat(
+                                endpoints(named, observed.former()).stream(),
+                                observed.listing(named).former().stream()));
     }
 
     public static Stream<Endpoint> endpoints(Proxy proxy, Observed observed) {

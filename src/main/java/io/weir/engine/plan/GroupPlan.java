@@ -1,6 +1,8 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.facts.Adjustment;
+import io.weir.engine.facts.Listing;
+import io.weir.engine.facts.Observed;
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.TargetEndpoints;
 import io.weir.engine.plan.Ids.Member;
@@ -13,6 +15,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Target;
 import io.weir.policy.Backups;
 import io.weir.policy.Candidate;
+import io.weir.policy.Cause;
 import io.weir.policy.Exclusion;
 import io.weir.policy.RoundRobinTable;
 import io.weir.policy.TableSize;
@@ -33,8 +36,13 @@ import java.util.stream.IntStream;
  * The effective weights of a group's targets, and the Maglev tables that they need.
  *
  * @param targets the targets in configuration order, with one entry for each address of a host name
+ * @param backups the discovered targets that are backups by their priority
  */
-record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
+record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand v4, TableDemand v6) {
+
+    private static final Exclusion NONE_LISTED = new Exclusion(Cause.UNRESOLVED, "the source lists no target");
+    private static final Exclusion OTHER_PORT =
+            new Exclusion(Cause.UNRESOLVED, "in :mode :dsr a target needs the listener's port");
 
     /**
      * One address of a target, with its effective weight.
@@ -66,6 +74,9 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     /** One address of a target, with the inputs from which its effective weight is computed. */
     private record Place(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
 
+    /** A configured or discovered target. One that is given by host name has all addresses of that name. */
+    private record Server(Target target, List<Endpoint> endpoints, int tier) {}
+
     static GroupPlan of(Group group, Proxy proxy, WeightInputs weighing, TableOrder order, State state) {
         Optional<Family> vipFamily = proxy.listen().family().filter(_ -> proxy.hasTunnel());
         Set<Endpoint> tunnelled = new HashSet<>();
@@ -74,37 +85,34 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 : target.address().family();
         boolean isLeast = order == TableOrder.ROUND_ROBIN && weighing.algorithm() == Algorithm.LEAST_CONNECTIONS;
         List<Place> places = new ArrayList<>();
-        for (int position = 0; position < group.targets().size(); position++) {
-            Target target = group.targets().get(position);
-            List<Endpoint> endpoints = TargetEndpoints.endpoints(target, state.observed());
-            // Tunnel across IP families (such as IPv4 in IPv6) only if the target has no address in the VIP's family.
-            // A target given by host name counts as one server, even if it has several addresses.
-            if (vipFamily.isPresent()
-                    && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
-                tunnelled.addAll(endpoints);
+        Set<Endpoint> backups = new HashSet<>();
+        int position = 0;
+        for (Target entry : group.targets()) {
+            List<Server> servers = servers(entry, state.observed());
+            for (Server server : servers) {
+                Target target = server.target();
+                List<Endpoint> endpoints = server.endpoints();
+                // Tunnel across IP families (such as IPv4 in IPv6) only if the target has no address in the VIP's
+                // family.
+                if (vipFamily.isPresent()
+                        && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
+                    tunnelled.addAll(endpoints);
+                }
+                if (server.tier() > 0) {
+                    backups.addAll(endpoints);
+                }
+                Candidate configured = Candidate.of(target.weight())
+                        .sharedAmong(Math.max(1, endpoints.size()))
+                        .leastConnections(isLeast && !weighing.isWeighted() ? 1.0 / Math.max(1, target.weight()) : 1);
+                boolean isBackup = group.options(target).backup() || server.tier() > 0;
+                addPlaces(
+                        places,
+                        server,
+                        new Backups.Member(configured, UnhealthyOrigin.NONE, isBackup, position + server.tier()),
+                        proxy,
+                        state);
             }
-            Candidate configured = Candidate.of(target.weight())
-                    .sharedAmong(Math.max(1, endpoints.size()))
-                    .leastConnections(isLeast && !weighing.isWeighted() ? 1.0 / Math.max(1, target.weight()) : 1);
-            boolean isBackup = group.options(target).backup();
-            if (endpoints.isEmpty()) {
-                Candidate unresolved = configured.excluded(Exclusion.UNRESOLVED);
-                places.add(new Place(
-                        target,
-                        Optional.empty(),
-                        Adjustment.NONE,
-                        new Backups.Member(unresolved, UnhealthyOrigin.NONE, isBackup, position)));
-            }
-            for (Endpoint endpoint : endpoints) {
-                Adjustment adjustment = state.adjustment(new ProxyTarget(proxy.name(), endpoint));
-                Candidate candidate = adjustment.applied(
-                        isReachable(endpoint, state) ? configured : configured.excluded(Exclusion.NO_INTERFACE));
-                places.add(new Place(
-                        target,
-                        Optional.of(endpoint),
-                        adjustment,
-                        new Backups.Member(candidate, adjustment.doubt(), isBackup, position)));
-            }
+            position += servers.getLast().tier() + 1;
         }
         Effective[] effective = effective(places, clientFamily, weighing);
         List<PlannedTarget> planned = new ArrayList<>();
@@ -117,8 +125,55 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         }
         return new GroupPlan(
                 List.copyOf(planned),
+                Set.copyOf(backups),
                 demand(planned, clientFamily, servingFamily(planned, Family.V4, weighing), order),
                 demand(planned, clientFamily, servingFamily(planned, Family.V6, weighing), order));
+    }
+
+    /** Returns the servers that an entry of a group stands for, sorted by tier. The list is never empty. */
+    private static List<Server> servers(Target entry, Observed observed) {
+        List<Listing.Member> members = observed.listing(entry.destination()).members();
+        return members.isEmpty()
+                ? List.of(new Server(entry, TargetEndpoints.endpoints(entry, observed), 0))
+                : members.stream()
+                        .map(member -> new Server(member.under(entry), List.of(member.endpoint()), member.tier()))
+                        .toList();
+    }
+
+    private static void addPlaces(
+            List<Place> places, Server server, Backups.Member configured, Proxy proxy, State state) {
+        Target target = server.target();
+        if (server.endpoints().isEmpty()) {
+            boolean isEmptyList =
+                    state.observed().sources().containsKey(target.destination().text());
+            Candidate unresolved = configured.candidate().excluded(isEmptyList ? NONE_LISTED : Exclusion.UNRESOLVED);
+            places.add(new Place(
+                    target,
+                    Optional.empty(),
+                    Adjustment.NONE,
+                    new Backups.Member(
+                            unresolved, UnhealthyOrigin.NONE, configured.isBackup(), configured.position())));
+        }
+        for (Endpoint endpoint : server.endpoints()) {
+            Adjustment adjustment = state.adjustment(new ProxyTarget(proxy.name(), endpoint));
+            Candidate candidate = configured.candidate();
+            if (!isReachable(endpoint, state)) {
+                candidate = candidate.excluded(Exclusion.NO_INTERFACE);
+            } else if (endpoint.hasPort()
+                    && endpoint.port() != proxy.listen().port()
+                    && proxy.directReturn().isPresent()) {
+                candidate = candidate.excluded(OTHER_PORT); // for configured targets, the configuration is refused
+            }
+            places.add(new Place(
+                    target,
+                    Optional.of(endpoint),
+                    adjustment,
+                    new Backups.Member(
+                            adjustment.applied(candidate),
+                            adjustment.doubt(),
+                            configured.isBackup(),
+                            configured.position())));
+        }
     }
 
     /**

@@ -24,7 +24,7 @@ import java.util.function.Predicate;
  * External changes since the BPF maps were last updated. Only the proxies that they affect are recomputed.
  *
  * @param links the added, removed and changed interfaces
- * @param hosts the host names whose addresses have changed
+ * @param hosts the host names and sources whose addresses have changed
  * @param targets the targets whose weights have changed
  * @param balancing whether the global algorithm has changed
  * @param sources whether the global source addresses have changed
@@ -35,7 +35,7 @@ public record ObservedChanges(
     public static ObservedChanges between(State before, State after) {
         return new ObservedChanges(
                 changed(before.links().orElse(Map.of()), after.links().orElse(Map.of())),
-                hosts(before.names(), after.names()),
+                hosts(before, after),
                 changed(before.adjustments(), after.adjustments()),
                 !balancing(before).equals(balancing(after)),
                 !sources(before).equals(sources(after)));
@@ -61,9 +61,12 @@ public record ObservedChanges(
         return keys;
     }
 
-    private static Set<String> hosts(Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> after) {
-        Set<String> hosts = new HashSet<>(changed(before, after));
-        hosts.removeIf(host -> before.getOrDefault(host, List.of()).equals(after.getOrDefault(host, List.of())));
+    private static Set<String> hosts(State before, State after) {
+        Set<String> hosts = new HashSet<>(changed(before.names(), after.names()));
+        hosts.removeIf(host -> before.names()
+                .getOrDefault(host, List.of())
+                .equals(after.names().getOrDefault(host, List.of())));
+        hosts.addAll(changed(before.observed().sources(), after.observed().sources()));
         return hosts;
     }
 

@@ -1,5 +1,6 @@
 package io.weir.engine.plan;
 
+import io.weir.engine.BackupMarks;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.Purpose;
@@ -51,7 +52,7 @@ public final class SnapshotBuilder {
 
     /** @param index returns a target's index in the BPF map, or 0 if it has none */
     static List<TargetStatus> targets(GroupPlan plan, ToIntFunction<Endpoint> index) {
-        return plan.targets().stream()
+        List<TargetStatus> targets = plan.targets().stream()
                 .map(target -> new TargetStatus(
                         target.target(),
                         target.endpoint(),
@@ -59,6 +60,7 @@ public final class SnapshotBuilder {
                         target.effective().weight(),
                         target.effective().reason()))
                 .toList();
+        return plan.backups().isEmpty() ? targets : BackupMarks.attach(targets, plan.backups());
     }
 
     public static List<HookStatus> hooks(State state, ImagePlan plan, HookOutcome outcome) {

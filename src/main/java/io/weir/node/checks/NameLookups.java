@@ -16,6 +16,8 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
+import io.weir.model.TargetSource;
+import io.weir.node.discovery.Discovery;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameStatus;
 import io.weir.probe.NameWatch;
@@ -41,11 +43,13 @@ final class NameLookups implements AutoCloseable {
 
     private final Engine engine;
     private final NameResolver resolver;
+    private final Discovery discovery;
     final NameWatch watch;
     final Feed<NameStatus> results = new Feed<>();
     private Object localVersion;
 
-    NameLookups(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
+    NameLookups(Engine engine, NameResolver resolver, Optional<Path> dnsCache, Discovery discovery) {
+        this.discovery = discovery;
         this.engine = engine;
         this.resolver = resolver;
         this.watch = new NameWatch(new EngineReporter(), resolver, dnsCache);
@@ -70,7 +74,11 @@ final class NameLookups implements AutoCloseable {
         watch.setNames(hosts);
         Set<String> required =
                 desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toSet());
-        Map<String, String> unresolved = new TreeMap<>();
+        Map<String, String> unresolved = new TreeMap<>(discovery.start(desired));
+        // A file does not block the start, because the program that writes it may start later. It raises an outage.
+        unresolved
+                .keySet()
+                .removeIf(source -> TargetSource.parse(source).orElseThrow().kind() == TargetSource.Kind.FILE);
         hosts.keySet().stream()
                 .sorted()
                 .map(host -> watch.firstLookup(host)
@@ -108,6 +116,7 @@ final class NameLookups implements AutoCloseable {
         Map<String, Duration> hosts = refreshIntervals(
                 proxies.stream().flatMap(status -> status.proxy().names()));
         Desired desired = new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings);
+        discovery.configure(desired);
         watch.setRoom(hosts.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
         watch.setNames(hosts);
         Map<String, List<IpAddress>> sources = new HashMap<>();
@@ -123,10 +132,11 @@ final class NameLookups implements AutoCloseable {
 
     /** The refresh interval of each name. If several targets share a name, the shortest of their intervals applies. */
     private static Map<String, Duration> refreshIntervals(Stream<Destination.Named> names) {
-        return names.collect(Collectors.toMap(
-                Destination.Named::host,
-                Destination.Named::refresh,
-                (one, other) -> one.compareTo(other) < 0 ? one : other));
+        return names.filter(name -> TargetSource.of(name).isEmpty())
+                .collect(Collectors.toMap(
+                        Destination.Named::host,
+                        Destination.Named::refresh,
+                        (one, other) -> one.compareTo(other) < 0 ? one : other));
     }
 
     private final class EngineReporter implements NameWatch.Sink {
@@ -179,7 +189,12 @@ final class NameLookups implements AutoCloseable {
         return remembered;
     }
 
+    /** Returns a host name's addresses. A source has none of its own; its targets are reported to the engine. */
     List<IpAddress> resolve(String host) {
+        if (TargetSource.parse(host).isPresent()) {
+            discovery.load(List.of(host));
+            return List.of();
+        }
         return watch.status(host)
                 .map(NameStatus::addresses)
                 .filter(known -> !known.isEmpty())
@@ -200,13 +215,17 @@ final class NameLookups implements AutoCloseable {
     Set<String> unresolved(Set<String> hosts) {
         Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
         for (String host : hosts) {
-            if (watch.status(host).filter(status -> !status.isUnresolved()).isEmpty()
+            if (TargetSource.parse(host).isEmpty()
+                    && watch.status(host)
+                            .filter(status -> !status.isUnresolved())
+                            .isEmpty()
                     && watch.kept(host).isEmpty()) {
                 lookups.put(host, resolver.resolve(host));
             }
         }
         lookups.values().removeIf(lookup -> !lookup.join().addresses().isEmpty());
-        return Set.copyOf(lookups.keySet());
+        return Stream.concat(lookups.keySet().stream(), discovery.load(hosts).keySet().stream())
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Whether the last lookup of a name found addresses; empty if no target uses the name. */
@@ -217,5 +236,6 @@ final class NameLookups implements AutoCloseable {
     @Override
     public void close() {
         watch.close();
+        discovery.close();
     }
 }

@@ -5,6 +5,7 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.CheckResults;
 import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Observed;
 import io.weir.engine.loop.Engine;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
@@ -82,7 +83,9 @@ final class TargetChecks implements AutoCloseable {
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         // Most updates only change a target's health, so the list of checks can usually be reused.
-        Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot) ? configured : probes(snapshot.proxies(), settings);
+        Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot)
+                ? configured
+                : probes(snapshot.proxies(), settings, engine.state().observed());
         probes = probes.equals(configured) ? configured : probes; // reuse the old map to speed up later equals()
         Set<ProxyTarget> absent = new HashSet<>(remembered);
         if (!absent.isEmpty() && !settings.control().health().enabled()) {
@@ -113,8 +116,11 @@ final class TargetChecks implements AutoCloseable {
                                 || after.get(i).proxy().names().findAny().isEmpty());
     }
 
-    /** Builds the check of each target. If a target is in several groups of a proxy, the first group's check wins. */
-    private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings) {
+    /**
+     * Builds the check of each target. If a target is in several groups of a proxy, the first group's check wins.
+     * A discovered target is checked under the host name by which its source lists it.
+     */
+    private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings, Observed observed) {
         Map<ProxyTarget, Probe> probes =
                 // Keep the insertion order, so that the targets of one group are checked at about the same time.
                 new LinkedHashMap<>();
@@ -129,6 +135,13 @@ final class TargetChecks implements AutoCloseable {
                                                         endpoint,
                                                         proxy.proxy().healthDefaults(settings))
                                                 .behind(proxy.proxy()))));
+                proxy.proxy()
+                        .names()
+                        .forEach(source -> observed.listing(source).members().stream()
+                                .filter(member -> member.host().isPresent())
+                                .forEach(member -> probes.computeIfPresent(
+                                        new ProxyTarget(proxy.proxy().name(), member.endpoint()),
+                                        (_, probe) -> probe.orName(member.host().orElseThrow()))));
             }
         }
         return probes;

@@ -14,6 +14,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
+import io.weir.node.discovery.Discovery;
 import io.weir.node.operations.Probes;
 import io.weir.probe.CheckResult;
 import io.weir.probe.DsrCheckRouter;
@@ -49,12 +50,17 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
 
-    public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter dsrRouter) {
+    public TargetProbes(
+            Engine engine,
+            NameResolver resolver,
+            Optional<Path> dnsCache,
+            Discovery discovery,
+            DsrCheckRouter dsrRouter) {
         this.engine = engine;
         this.updatedFor = engine.state().checks();
         this.seenResults = updatedFor;
         this.checks = new TargetChecks(engine, dsrRouter);
-        this.names = new NameLookups(engine, resolver, dnsCache);
+        this.names = new NameLookups(engine, resolver, dnsCache, discovery);
     }
 
     /**

@@ -9,6 +9,7 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Hashes;
 import io.weir.model.NodeId;
+import io.weir.node.discovery.Discovery;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,11 +31,14 @@ final class Comparison implements AutoCloseable {
     private final Supplier<Desired> configuration;
     private final Map<NodeId, ConfigFrame.Serves> peerReports = new ConcurrentHashMap<>();
     private final Map<NodeId, CompletableFuture<String>> pendingRequests = new ConcurrentHashMap<>();
+    private final Discovery discovery;
+    private final ListingComparison listings = new ListingComparison();
     private final Scheduler scheduler = new Scheduler();
     private Optional<Desired> fingerprinted = Optional.empty();
     private volatile String fingerprint = "";
 
-    Comparison(ConfigLinks links, Supplier<Desired> configuration) {
+    Comparison(ConfigLinks links, Supplier<Desired> configuration, Discovery discovery) {
+        this.discovery = discovery;
         this.links = links;
         this.configuration = configuration;
         scheduler.every("comparison", Duration.ofSeconds(1), this::sendFingerprint);
@@ -50,6 +54,18 @@ final class Comparison implements AutoCloseable {
         }
         peers.forEach(peer -> links.send(
                 peer, new ConfigFrame.Serves(fingerprint, present.settings().revisions()).bytes()));
+        Map<String, String> lists = listings.update(discovery.sources(), discovery.listings(), peers, now());
+        if (!lists.isEmpty()) {
+            peers.forEach(peer -> links.send(peer, new ConfigFrame.Discovers(lists).bytes()));
+        }
+    }
+
+    private static long now() {
+        return System.nanoTime() / 1_000_000;
+    }
+
+    List<ListingComparison.Difference> differingTargets() {
+        return listings.differing(now());
     }
 
     private static Stream<String> text(Desired desired) {
@@ -63,6 +79,7 @@ final class Comparison implements AutoCloseable {
     void received(NodeId from, ConfigFrame frame) {
         switch (frame) {
             case ConfigFrame.Serves serves -> peerReports.put(from, serves);
+            case ConfigFrame.Discovers discovers -> listings.received(from, discovers.lists(), now());
             case ConfigFrame.Show _ -> links.send(from, new ConfigFrame.Served(text()).bytes());
             case ConfigFrame.Served(String text) ->
                 Optional.ofNullable(pendingRequests.remove(from)).ifPresent(waiting -> waiting.complete(text));

@@ -8,6 +8,7 @@ import io.weir.cluster.revision.RevisionFiles;
 import io.weir.config.Changes;
 import io.weir.config.SharedText;
 import io.weir.config.StoredList;
+import io.weir.config.TargetFile;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.engine.plan.TrialPlan;
@@ -144,7 +145,7 @@ final class RevisionRunner implements Runner {
                     : unresolved.apply(newHosts(before, desired)).stream()
                             .sorted()
                             .findFirst()
-                            .map(host -> "no address is known for " + host + ": correct the name, or add it to DNS")
+                            .map(TargetFile::unresolved)
                             .or(() -> TrialPlan.shortage(engine.trial(desired)));
             checked = Optional.of(new Checked(revision.id(), before.settings(), desired));
             return new Verdict(revision.id(), refusal.orElse(""), isDryRun ? stranded(desired) : Map.of());

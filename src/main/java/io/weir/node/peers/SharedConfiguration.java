@@ -18,6 +18,7 @@ import io.weir.model.NodeId;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
 import io.weir.model.Settings;
+import io.weir.node.discovery.Discovery;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.problems.OutageWatch;
 import io.weir.stats.DataPathCounts;
@@ -55,13 +56,14 @@ public final class SharedConfiguration implements AutoCloseable {
             Optional<ClusterService> cluster,
             EngineOperations engine,
             UnaryOperator<Set<String>> unresolved,
+            Discovery discovery,
             DataPathCounts counts) {
         start.ifPresent(stored -> stored.storeFirst(own));
         this.cluster = cluster;
         this.membership = cluster.map(ClusterService::membership);
         this.engine = engine;
         this.comparison = membership.map(members -> new Comparison(
-                members.configs(), () -> engine.status().desired().orElseThrow()));
+                members.configs(), () -> engine.status().desired().orElseThrow(), discovery));
         String self = membership
                 .map(members -> members.nameOf(members.self()))
                 .or(NodeNames::ofThisHost)
@@ -132,7 +134,13 @@ public final class SharedConfiguration implements AutoCloseable {
     /** Registers the detectors for configuration mismatches between nodes, and for problems with revisions. */
     public void addOutages(OutageWatch watch) {
         comparison.ifPresent(peers -> watch.add(
-                Kind.CONFIG_DIFFERS, () -> peers.differing().map(this::differs).toList()));
+                        Kind.CONFIG_DIFFERS,
+                        () -> peers.differing().map(this::differs).toList())
+                .add(
+                        Kind.TARGETS_DIFFER,
+                        () -> peers.differingTargets().stream()
+                                .map(this::differs)
+                                .toList()));
         revisions.ifPresent(service -> watch.addSingle(Kind.REVISION_REFUSED, () -> refusal(service.view()))
                 .addSingle(Kind.REVISION_FORK, () -> fork(service.view()))
                 .addSingle(Kind.REVISION_UNCONFIRMED, () -> unconfirmed(service)));
@@ -144,6 +152,15 @@ public final class SharedConfiguration implements AutoCloseable {
                 peer.name(),
                 membership.orElseThrow().nameOf(peer)
                         + " has a different configuration from this node, so a failover would change the service: 'weir cluster diff' shows the differences");
+    }
+
+    private Outage differs(ListingComparison.Difference difference) {
+        return new Outage(
+                Kind.TARGETS_DIFFER,
+                difference.peer().name() + " " + difference.source(),
+                membership.orElseThrow().nameOf(difference.peer()) + " discovers other targets from "
+                        + difference.source()
+                        + " than this node, so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server");
     }
 
     private static Optional<String> refusal(Agreement.View view) {

@@ -10,6 +10,7 @@ import io.weir.config.FilePaths;
 import io.weir.config.SharedText;
 import io.weir.engine.DataplaneException;
 import io.weir.model.Change;
+import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.node.reload.ConfigSource.Wanted;
 import java.util.List;
@@ -39,6 +40,10 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         Map<String, String> moved = own.revisions()
                 ? SharedText.ownChanges(own, wanted.desired().settings())
                 : FilePaths.moved(reload.running(), wanted.desired());
+        FilePaths.newTargetFile(
+                        reload.running().proxies(),
+                        wanted.desired().proxies().stream().flatMap(Proxy::targets))
+                .ifPresent(why -> moved.put("proxies", why));
         if (!moved.isEmpty()) {
             throw wanted.file().wrong(moved);
         }

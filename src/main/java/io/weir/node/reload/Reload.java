@@ -6,6 +6,7 @@ import io.weir.api.Operations;
 import io.weir.config.Changes;
 import io.weir.config.ConfigException;
 import io.weir.config.ErrorRanking;
+import io.weir.config.TargetFile;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.model.Change;
@@ -195,7 +196,7 @@ public final class Reload {
         Map<String, String> errors = new LinkedHashMap<>();
         wanted.file().hosts().forEach((path, host) -> {
             if (unknown.contains(host)) {
-                errors.put(path, "no address is known for " + host + ": correct the name, or add it to DNS");
+                errors.put(path, TargetFile.unresolved(host));
             }
         });
         refuse(wanted, errors);

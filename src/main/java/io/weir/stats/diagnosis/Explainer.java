@@ -19,6 +19,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SourceNetworks;
+import io.weir.model.TargetSource;
 import io.weir.stats.Failure;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -206,8 +207,12 @@ final class Explainer {
         group.forEach(target -> step(
                 "group",
                 target.endpoint()
-                                .map(this::place)
-                                .orElse(target.target().destination().text()) + " has the weight " + target.weight()
+                                .map(endpoint -> place(endpoint)
+                                        + TargetSource.of(target.target().destination())
+                                                .map(origin -> " from " + origin.text())
+                                                .orElse(""))
+                                .orElse(target.target().destination().text())
+                        + " has the weight " + target.weight()
                         + ": " + target.reason().text()));
     }
 

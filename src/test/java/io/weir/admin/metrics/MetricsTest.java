@@ -413,7 +413,11 @@ class MetricsTest {
                 .map(found -> found.group(1))
                 .toList();
         Set<String> present = new HashSet<>(read().types().keySet());
-        snapshot = new Snapshots().proxy(1, "web", 1, ONE).fullNat().done();
+        snapshot = new Snapshots()
+                .proxy(1, "web", 1, ONE)
+                .fullNat()
+                .proxyByName(2, "db", "srv:a")
+                .done();
         present.addAll(read().types().keySet());
         assertThat(present).containsExactlyInAnyOrderElementsOf(Set.copyOf(documented));
     }

@@ -12,6 +12,7 @@ import io.weir.lab.Await;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
+import io.weir.node.discovery.NoSources;
 import io.weir.node.operations.EngineOperations;
 import io.weir.probe.DsrCheckRouter;
 import io.weir.probe.NameResolver.Answer;
@@ -64,6 +65,7 @@ class SourceNamesTest {
                         engine,
                         host -> answer(records.getOrDefault(host, List.of())),
                         Optional.of(cache),
+                        NoSources.of(engine),
                         DsrCheckRouter.NONE)) {
             engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             new EngineOperations(engine, probes.start(DESIRED, Set.of()), () -> {}).apply(DESIRED);

@@ -21,6 +21,7 @@ import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
+import io.weir.node.discovery.NoSources;
 import io.weir.node.operations.EngineOperations;
 import io.weir.policy.HealthTrack;
 import io.weir.probe.CheckError;
@@ -289,7 +290,8 @@ class TargetProbesTest {
     }
 
     private void start(Desired desired, NameResolver resolver) {
-        probes = new TargetProbes(engine, resolver, Optional.of(files.resolve("names")), DsrCheckRouter.NONE);
+        probes = new TargetProbes(
+                engine, resolver, Optional.of(files.resolve("names")), NoSources.of(engine), DsrCheckRouter.NONE);
         loadBalancer = new EngineOperations(engine, probes, () -> {});
         probes.start(desired, Set.of());
         loadBalancer.apply(desired);

@@ -29,6 +29,8 @@ const OUTAGES = {
   revision_refused: 'This node runs an earlier revision',
   revision_fork: 'A revision was discarded after a split',
   revision_unconfirmed: 'A revision is waiting for confirmation',
+  discovery_failed: 'A source of targets cannot be read',
+  targets_differ: 'The nodes discover different targets',
 };
 
 function* ofNode(seen) {

@@ -158,6 +158,8 @@ function actions(act) {
       setAttribute(cell.firstChild, 'aria-label', `${word} ${row.target} in ${row.proxy}`);
       setAttribute(cell.lastChild, 'aria-label', `Weight of ${row.target} in ${row.proxy}`);
       for (const button of cell.children) button.disabled = !row.isLive;
+      // A discovered target gets its weight from its source.
+      cell.lastChild.disabled ||= /^(srv|file):(?!\d+$)/.test(row.destination);
     },
   };
 }

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import io.weir.config.schema.AddressText;
+import io.weir.config.schema.HostName;
+import io.weir.config.schema.Kind;
+import io.weir.model.Destination;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.KeyFile;
+import io.weir.model.PortRange;
+import io.weir.model.SavedText;
+import io.weir.model.Target;
+import io.weir.model.TargetSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads a file of targets: the JSON of Prometheus's file-based discovery, or one {@code host:port} on each line. Errors
+ * do not quote the content, because the configuration may name a secret file by mistake.
+ */
+public final class TargetFile {
+
+    private static final int MAX_BYTES = 4 << 20;
+    private static final int DEFAULT_WEIGHT = 100;
+    private static final String SHAPE = "write [{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}]";
+
+    /** Matches the start of JSON, but not a line with an IPv6 address in brackets. */
+    private static final Pattern JSON = Pattern.compile("\\s*+(\\{|\\[(?![0-9A-Fa-f:]))");
+
+    private static final Pattern NAMED = Pattern.compile("([^:]*[A-Za-z][^:]*):([1-9][0-9]{0,4})");
+
+    private final Path file;
+    private final List<Target> targets = new ArrayList<>();
+
+    private TargetFile(Path file) {
+        this.file = file;
+    }
+
+    /** Says why a file cannot be used, with its path and line, and what to do. */
+    public static final class InvalidFileException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        private InvalidFileException(String message) {
+            super(message);
+        }
+    }
+
+    /** Returns the path of a file source. A relative path starts at the directory of the configuration file, if any. */
+    public static Path path(String location, Optional<Path> configuration) {
+        return configuration
+                .map(file -> file.toAbsolutePath().normalize().resolveSibling(location))
+                .orElseGet(() -> Path.of(location).toAbsolutePath());
+    }
+
+    /** Returns the reason for refusing a change that adds a host name without an address, or a source without a list. */
+    public static String unresolved(String host) {
+        return TargetSource.parse(host)
+                .map(source -> source.kind() == TargetSource.Kind.FILE
+                        ? "no targets can be read from " + source.location()
+                                + ": 'weir check' says why; write the file first, or add :optional true"
+                        : "no SRV record with an address is known for " + source.location()
+                                + ": correct the name, or add it to DNS")
+                .orElse("no address is known for " + host + ": correct the name, or add it to DNS");
+    }
+
+    /**
+     * Returns the file's targets, in its order. The list is empty only if the file has an empty JSON list.
+     *
+     * @param knownPorts the ports of the file's previous content, which help to recognize a last line that is cut short
+     */
+    public static List<Target> read(Path file, Set<Integer> knownPorts) throws InvalidFileException {
+        TargetFile reader = new TargetFile(file);
+        String text = reader.text();
+        if (JSON.matcher(text).lookingAt()) {
+            reader.readJson(text);
+        } else {
+            reader.readLines(text, knownPorts);
+        }
+        return List.copyOf(reader.targets);
+    }
+
+    private String text() throws InvalidFileException {
+        try {
+            // Opening a FIFO would block.
+            if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
+                throw new InvalidFileException(file + " is not a regular file: write the targets to one");
+            }
+            try (InputStream in = Files.newInputStream(file)) {
+                byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+                if (bytes.length > MAX_BYTES) {
+                    throw new InvalidFileException(
+                            file + " is larger than " + (MAX_BYTES >> 20) + " MiB: leave out labels and comments");
+                }
+                return SavedText.decodeOrLatin1(bytes);
+            }
+        } catch (IOException unreadable) {
+            throw new InvalidFileException("cannot read " + file + " (" + KeyFile.reason(unreadable)
+                    + "): write the file, and let weir's user read it");
+        }
+    }
+
+    private void readLines(String text, Set<Integer> knownPorts) throws InvalidFileException {
+        int number = 0;
+        boolean endsWithPort = false;
+        for (String line : (Iterable<String>) text.lines()::iterator) {
+            number++;
+            int comment = line.indexOf('#');
+            String entry = (comment < 0 ? line : line.substring(0, comment)).strip();
+            endsWithPort = !entry.isEmpty() && comment < 0 && text.endsWith(entry);
+            if (!entry.isEmpty()) {
+                add(entry, number);
+            }
+        }
+        if (targets.isEmpty()) {
+            throw new InvalidFileException(
+                    file + " is empty: write one host:port on each line, or [] if there is no target");
+        }
+        if (endsWithPort && mayBeCut(knownPorts)) {
+            throw invalid(number, "has no line end, so its port may be cut short: end the file with a newline");
+        }
+    }
+
+    /**
+     * Whether the last target's port may be the start of a longer one, as 80 is of 8080. Many programs write no final
+     * newline, so a port is trusted if the file's other targets, present or previous, use it and no such longer one.
+     */
+    private boolean mayBeCut(Set<Integer> knownPorts) {
+        int last = targets.getLast().destination().port();
+        Set<Integer> others = new HashSet<>(knownPorts);
+        targets.subList(0, targets.size() - 1)
+                .forEach(target -> others.add(target.destination().port()));
+        return last * 10 <= PortRange.MAX_PORT && !others.isEmpty() && !others.contains(last)
+                || others.stream()
+                        .anyMatch(port -> port != last && port.toString().startsWith(Integer.toString(last)));
+    }
+
+    private void readJson(String text) throws InvalidFileException {
+        try (JsonParser json = new JsonFactory().createParser(text)) {
+            json.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
+            require(json.nextToken() == JsonToken.START_ARRAY, json, "does not begin a list: " + SHAPE);
+            while (json.nextToken() != JsonToken.END_ARRAY) {
+                readGroup(json);
+            }
+            require(json.nextToken() == null, json, "follows the end of the list: remove it");
+        } catch (IOException malformed) {
+            int line = malformed instanceof JsonProcessingException at && at.getLocation() != null
+                    ? at.getLocation().getLineNr()
+                    : 1;
+            throw invalid(line, "is not valid JSON, or is cut short: write a temporary file, and then rename it");
+        }
+    }
+
+    private void readGroup(JsonParser json) throws IOException, InvalidFileException {
+        require(json.currentToken() == JsonToken.START_OBJECT, json, "has no object: " + SHAPE);
+        int first = targets.size();
+        int weight = DEFAULT_WEIGHT;
+        boolean hasTargets = false;
+        while (json.nextToken() == JsonToken.FIELD_NAME) {
+            String key = json.currentName();
+            JsonToken value = json.nextToken();
+            if (key.equals("targets") && value == JsonToken.START_ARRAY) {
+                hasTargets = true;
+                while (json.nextToken() != JsonToken.END_ARRAY) {
+                    add(json.getText().strip(), json.currentTokenLocation().getLineNr());
+                }
+            } else if (key.equals("labels") && value == JsonToken.START_OBJECT) {
+                weight = readWeight(json);
+            } else {
+                require(
+                        key.equals("labels") && value == JsonToken.VALUE_NULL,
+                        json,
+                        "has an unknown key, or a value of the wrong type: " + SHAPE);
+            }
+        }
+        require(hasTargets, json, "ends an object without \"targets\": " + SHAPE);
+        for (int i = first; i < targets.size(); i++) {
+            targets.set(i, new Target(targets.get(i).destination(), weight, Optional.empty()));
+        }
+    }
+
+    private int readWeight(JsonParser json) throws IOException, InvalidFileException {
+        int weight = DEFAULT_WEIGHT;
+        while (json.nextToken() == JsonToken.FIELD_NAME) {
+            boolean isWeight = json.currentName().equalsIgnoreCase("weight");
+            json.nextToken();
+            if (isWeight) {
+                String text = json.getText().strip();
+                require(
+                        text.matches("[0-9]{1,5}(\\.0+)?") && Double.parseDouble(text) <= Target.MAX_WEIGHT,
+                        json,
+                        "has an invalid weight: write a whole number from 0 to " + Target.MAX_WEIGHT);
+                weight = (int) Double.parseDouble(text);
+            }
+            json.skipChildren();
+        }
+        return weight;
+    }
+
+    private void add(String entry, int line) throws InvalidFileException {
+        if (targets.size() == Group.MAX_TARGETS) {
+            throw invalid(line, "exceeds the limit of " + Group.MAX_TARGETS + " targets: list fewer");
+        }
+        Destination destination;
+        try {
+            destination = destination(entry);
+        } catch (IllegalArgumentException none) {
+            throw invalid(
+                    line, "has an invalid target: write 10.0.0.1:8080, [2001:db8::1]:8080 or db.example.com:5432");
+        }
+        if (destination instanceof Destination.Fixed(Endpoint endpoint)
+                && (!Kind.isOfOneHost(endpoint.address()) || endpoint.address().isLinkLocal())) {
+            throw invalid(line, "has a link-local address, or one that is not of one host: remove it");
+        }
+        targets.add(new Target(destination, DEFAULT_WEIGHT, Optional.empty()));
+    }
+
+    private static Destination destination(String entry) {
+        Matcher named = NAMED.matcher(entry);
+        if (entry.length() > Destination.MAX_HOST_LENGTH + ".:65535".length()) {
+            throw new IllegalArgumentException("too long");
+        }
+        if (!named.matches()
+                || AddressText.isMistyped(named.group(1))
+                || Integer.parseInt(named.group(2)) > PortRange.MAX_PORT) {
+            return new Destination.Fixed(Endpoint.parse(entry));
+        }
+        return new Destination.Named(HostName.parse(named.group(1)), Integer.parseInt(named.group(2)), Duration.ZERO);
+    }
+
+    private void require(boolean condition, JsonParser json, String problem) throws InvalidFileException {
+        if (!condition) {
+            throw invalid(json.currentTokenLocation().getLineNr(), problem);
+        }
+    }
+
+    private InvalidFileException invalid(int line, String problem) {
+        return new InvalidFileException(file + ": line " + line + " " + problem);
+    }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.facts;
+
+import io.weir.model.Endpoint;
+import io.weir.model.Target;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The targets that one {@link io.weir.model.TargetSource} lists.
+ *
+ * @param members the targets, sorted by tier and then by endpoint. Each endpoint occurs once
+ * @param former recently removed targets. They keep their drains and overrides, in case the source lists them again
+ */
+public record Listing(List<Member> members, Set<Endpoint> former) {
+
+    public static final Listing EMPTY = new Listing(List.of(), Set.of());
+
+    /** The weight of a target whose source gives it none. As the weight of a source, it changes no weights. */
+    public static final int USUAL_WEIGHT = 100;
+
+    public Listing {
+        members = List.copyOf(members);
+        former = Set.copyOf(former);
+    }
+
+    /**
+     * @param tier 0 for a target that serves. The others are backups, and the lowest tier is used first
+     * @param host the host name by which the source lists the target
+     */
+    public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
+
+        /** Returns this member as a target. The weight of the source's own entry scales its weight, in percent. */
+        public Target under(Target source) {
+            long scaled = Math.ceilDiv((long) weight * source.weight(), USUAL_WEIGHT);
+            return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());
+        }
+    }
+}

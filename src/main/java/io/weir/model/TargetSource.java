@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.model;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * SRV records or a file, from which a node discovers targets. In a {@link Group}, a source is a {@link
+ * Destination.Named} whose host is the source's {@link #text}, because another kind of {@link Destination} would break
+ * the switches of existing programs. The text contains a colon, so it cannot be a host name.
+ *
+ * @param location the DNS name, or the file's path. A relative path starts at the configuration file's directory
+ */
+public record TargetSource(Kind kind, String location) {
+
+    public enum Kind {
+        SRV("srv"),
+        FILE("file");
+
+        private final String key;
+        private final String prefix;
+
+        Kind(String key) {
+            this.key = key;
+            this.prefix = key + ":";
+        }
+
+        /** The configuration key of this kind of source. */
+        public String key() {
+            return key;
+        }
+    }
+
+    public static TargetSource srv(String name) {
+        return new TargetSource(Kind.SRV, name);
+    }
+
+    public static TargetSource file(Path file) {
+        return new TargetSource(Kind.FILE, file.normalize().toString());
+    }
+
+    /** Parses the format of {@link #text}. Returns empty for a host name. */
+    public static Optional<TargetSource> parse(String host) {
+        Kind kind = host.startsWith(Kind.SRV.prefix) ? Kind.SRV : Kind.FILE;
+        return host.startsWith(kind.prefix)
+                ? Optional.of(new TargetSource(kind, host.substring(kind.prefix.length())))
+                : Optional.empty();
+    }
+
+    /** Returns the source that a destination stands for; empty for an address or a host name. */
+    public static Optional<TargetSource> of(Destination destination) {
+        return destination instanceof Destination.Named named ? parse(named.host()) : Optional.empty();
+    }
+
+    /** Returns the paths of the files among these targets, as configured. */
+    public static Stream<String> files(Stream<Target> targets) {
+        return targets.flatMap(target -> of(target.destination()).stream())
+                .filter(source -> source.kind == Kind.FILE)
+                .map(TargetSource::location);
+    }
+
+    /**
+     * Returns the destination of a {@link Target} that stands for all targets of this source.
+     *
+     * @param refresh the time between two lookups of the SRV records, and of the host names that the source lists
+     */
+    public Destination.Named destination(Duration refresh) {
+        return new Destination.Named(text(), 0, refresh);
+    }
+
+    /** Identifies the source: {@code srv:_pg._tcp.example.com} or {@code file:/etc/weir/web.json}. */
+    public String text() {
+        return kind.prefix + location;
+    }
+}

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.discovery;
+
+import io.weir.engine.Scheduler;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Listing;
+import io.weir.model.Desired;
+import io.weir.model.Heap;
+import io.weir.model.HeapNeed.AddressRoom;
+import io.weir.model.Outage;
+import io.weir.model.Proxy;
+import io.weir.model.TargetSource;
+import io.weir.probe.NameResolver;
+import io.weir.probe.NameWatch;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Watches the sources of a node's targets. A source is identified by its {@link TargetSource#text}. The threads start
+ * with the first source, so a node without sources pays nothing.
+ */
+public final class Discovery implements AutoCloseable {
+
+    /** A changed file is read at the second poll, so a change takes effect within twice this time. */
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    /** How long a source that is not configured stays watched, because a change that adds it may be in progress. */
+    private static final Duration UNUSED = Duration.ofMinutes(1);
+
+    private final Consumer<Event.Discovered> engine;
+    private final NameResolver resolver;
+    private final Optional<Path> configuration;
+    private final ListingsFile file;
+    private final LongSupplier clock;
+    private final NameWatch names;
+    private final Scheduler scheduler = new Scheduler();
+    private final Map<String, WatchedSource> watched = new TreeMap<>();
+    private Map<String, Listing> restored = Map.of();
+    private Map<String, Duration> hosts = Map.of();
+    private boolean isStarted;
+    private boolean isClosed;
+    private volatile Configured configured = new Configured(Map.of(), AddressRoom.UNLIMITED);
+    private volatile Map<String, Listing> listings = Map.of();
+    private volatile Map<String, String> problems = Map.of();
+    private volatile Optional<String> storageError = Optional.empty();
+
+    /** The lists in the file, or empty before the first write. Only the thread that stores them uses this field. */
+    private Optional<Map<String, Listing>> stored = Optional.empty();
+
+    private record Configured(Map<String, Duration> sources, AddressRoom room) {}
+
+    /**
+     * @param configuration the node's configuration file, at whose directory relative paths start
+     * @param store the file that keeps the lists for the next start
+     * @param clock the time in milliseconds
+     */
+    public Discovery(
+            Consumer<Event.Discovered> engine,
+            NameResolver resolver,
+            Optional<Path> configuration,
+            Path store,
+            LongSupplier clock) {
+        this.engine = engine;
+        this.resolver = resolver;
+        this.configuration = configuration;
+        this.file = new ListingsFile(store);
+        this.clock = clock;
+        this.names = new NameWatch(NameWatch.Sink.NONE, resolver, Optional.empty());
+    }
+
+    /** Sets the configured sources. Never blocks; a new source needs {@link #load} too. */
+    public void configure(Desired desired) {
+        Map<String, Duration> sources = new HashMap<>();
+        desired.proxies().stream()
+                .flatMap(Proxy::names)
+                .filter(name -> TargetSource.of(name).isPresent())
+                .forEach(name -> sources.merge(name.host(), name.refresh(), Discovery::shorter));
+        configured = new Configured(
+                sources, sources.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
+    }
+
+    private static Duration shorter(Duration one, Duration other) {
+        return one.compareTo(other) < 0 ? one : other;
+    }
+
+    /** Loads the sources of the first configuration. One that cannot be read gets the previous process's list. */
+    public Map<String, String> start(Desired desired) {
+        configure(desired);
+        Set<String> sources = configured.sources().keySet();
+        if (sources.isEmpty()) {
+            file.write(Map.of()); // a list from long ago must not return with a later configuration
+            return Map.of();
+        }
+        synchronized (this) {
+            restored = new HashMap<>(file.read());
+            restored.keySet().retainAll(sources);
+        }
+        return load(sources);
+    }
+
+    /**
+     * Reads those sources that have no list yet, waits for their lookups, and reports the lists to the engine. Host
+     * names among {@code hostsAndSources} are ignored.
+     *
+     * @return the sources that still have no list, each with the reason
+     */
+    public Map<String, String> load(Collection<String> hostsAndSources) {
+        List<TargetSource> sources = hostsAndSources.stream()
+                .flatMap(text -> TargetSource.parse(text).stream())
+                .toList();
+        if (sources.isEmpty()) {
+            return Map.of();
+        }
+        List<WatchedSource> fresh = watch(sources);
+        if (!fresh.isEmpty()) {
+            awaitAll(lookups(fresh, source -> source.query().stream()));
+            update(fresh.stream().filter(source -> source.source.kind() == TargetSource.Kind.SRV));
+            awaitAll(lookups(
+                    fresh,
+                    source -> source.hosts().stream()
+                            .flatMap(host -> names.firstLookup(host).stream())
+                            .map(lookup -> lookup.toCompletableFuture())));
+            update(Stream.empty());
+        }
+        return sources.stream()
+                .map(TargetSource::text)
+                .distinct()
+                .filter(source -> !listings.containsKey(source))
+                .collect(Collectors.toMap(
+                        source -> source, source -> problems.getOrDefault(source, source + " has no targets yet")));
+    }
+
+    private synchronized List<CompletableFuture<?>> lookups(
+            List<WatchedSource> sources, Function<WatchedSource, Stream<? extends CompletableFuture<?>>> lookups) {
+        return sources.stream().<CompletableFuture<?>>flatMap(lookups).toList();
+    }
+
+    /** Waits for lookups, whose results {@link #update} then takes. A cancelled lookup never ends. */
+    private static void awaitAll(List<CompletableFuture<?>> lookups) {
+        CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, 15, TimeUnit.SECONDS)
+                .join();
+    }
+
+    /** Starts watching the sources. Reads and returns those that are not in use yet. */
+    private synchronized List<WatchedSource> watch(List<TargetSource> sources) {
+        if (!isStarted && !isClosed) {
+            isStarted = true;
+            names.start();
+            scheduler.every("discovery", POLL, this::poll).every("discovery-store", POLL, this::store);
+        }
+        long now = clock.getAsLong();
+        List<WatchedSource> fresh = new ArrayList<>();
+        for (TargetSource source : sources) {
+            boolean isInUse =
+                    watched.containsKey(source.text()) && configured.sources().containsKey(source.text());
+            WatchedSource entry = watched.computeIfAbsent(
+                    source.text(),
+                    text -> new WatchedSource(
+                            source, UNUSED, Optional.ofNullable(restored.get(text)), configuration, resolver));
+            entry.neededAt = now;
+            if (!isInUse) {
+                entry.poll(now, true);
+                fresh.add(entry);
+            }
+        }
+        restored = Map.of();
+        return fresh;
+    }
+
+    synchronized void poll() {
+        long now = clock.getAsLong();
+        configured
+                .sources()
+                .forEach((text, refresh) -> Optional.ofNullable(watched.get(text))
+                        .ifPresent(source -> {
+                            source.neededAt = now;
+                            source.refresh = refresh;
+                        }));
+        watched.values().removeIf(source -> now - source.neededAt > UNUSED.toMillis());
+        update(watched.values().stream());
+    }
+
+    /** Polls some sources, and then reports all lists if any has changed. */
+    private synchronized void update(Stream<WatchedSource> polled) {
+        long now = clock.getAsLong();
+        polled.forEach(source -> source.poll(now, false));
+        Map<String, Duration> listed = new HashMap<>();
+        watched.values()
+                .forEach(source ->
+                        source.hosts().forEach(host -> listed.merge(host, source.refresh, Discovery::shorter)));
+        if (!listed.equals(hosts)) {
+            hosts = listed;
+            names.setNames(listed);
+        }
+        Map<String, Listing> lists = new HashMap<>(listings);
+        lists.keySet().retainAll(watched.keySet());
+        Map<String, String> found = new TreeMap<>();
+        watched.forEach((text, source) -> {
+            source.resolve(names::status, size -> shortage(text, size, lists), now);
+            source.listing().ifPresent(listing -> lists.put(text, listing));
+            source.problem().ifPresent(problem -> found.put(text, problem));
+        });
+        problems = found;
+        if (!lists.equals(listings)) {
+            listings = Map.copyOf(lists);
+            engine.accept(new Event.Discovered(listings));
+        }
+    }
+
+    private Optional<String> shortage(String source, int size, Map<String, Listing> lists) {
+        AddressRoom room = configured.room();
+        long need = room.need(source, size)
+                + lists.entrySet().stream()
+                        .filter(other -> !other.getKey().equals(source))
+                        .mapToLong(other -> room.need(
+                                other.getKey(), other.getValue().members().size()))
+                        .sum();
+        return need > room.bytes() ? Optional.of(room.shortage(need)) : Optional.empty();
+    }
+
+    private void store() {
+        Map<String, Listing> present = listings;
+        if (!stored.equals(Optional.of(present)) && (stored.isPresent() || !present.isEmpty())) {
+            storageError = file.write(present);
+            stored = storageError.isEmpty() ? Optional.of(present) : stored;
+        }
+    }
+
+    /** Returns one problem for each configured source that cannot be read completely. Never blocks. */
+    public List<Outage> outages() {
+        return problems.entrySet().stream()
+                .filter(problem -> configured.sources().containsKey(problem.getKey()))
+                .map(problem -> new Outage(Outage.Kind.DISCOVERY_FAILED, problem.getKey(), problem.getValue()))
+                .toList();
+    }
+
+    /** The configured sources, each with its refresh interval. */
+    public Map<String, Duration> sources() {
+        return configured.sources();
+    }
+
+    public Map<String, Listing> listings() {
+        return listings;
+    }
+
+    public Optional<String> storageError() {
+        return storageError;
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            isClosed = true;
+        }
+        scheduler.close();
+        names.close();
+        store();
+    }
+}

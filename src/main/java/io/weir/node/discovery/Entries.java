@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.discovery;
+
+import io.weir.engine.facts.Listing;
+import io.weir.engine.facts.Listing.Member;
+import io.weir.model.Destination;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Target;
+import io.weir.probe.ServiceAnswer.Service;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Converts the content of a file or of a DNS answer to the members of a {@link Listing}. */
+final class Entries {
+
+    private static final Comparator<Member> ORDER = Comparator.comparingInt(Member::tier)
+            .thenComparing(Member::endpoint)
+            .thenComparing(Member::weight, Comparator.reverseOrder())
+            .thenComparing(member -> member.host().orElse(""));
+
+    private Entries() {}
+
+    /** One listed target. If it has no {@code addresses}, they come from looking up its {@code host}. */
+    record Entry(Optional<String> host, List<IpAddress> addresses, int port, int weight, int tier) {}
+
+    static List<Entry> ofFile(List<Target> targets) {
+        return targets.stream()
+                .map(target -> switch (target.destination()) {
+                    case Destination.Fixed(Endpoint at) ->
+                        new Entry(Optional.empty(), List.of(at.address()), at.port(), target.weight(), 0);
+                    case Destination.Named named ->
+                        new Entry(Optional.of(named.host()), List.of(), named.port(), target.weight(), 0);
+                })
+                .toList();
+    }
+
+    /** @param before the addresses that each host has had until now */
+    static List<Entry> ofServices(List<Service> services, Map<String, List<IpAddress>> before) {
+        List<Entry> entries = new ArrayList<>();
+        int tier = 0;
+        for (List<Service> equals : services.stream()
+                .collect(Collectors.groupingBy(Service::priority, TreeMap::new, Collectors.toList()))
+                .values()) {
+            int largest = equals.stream().mapToInt(Service::weight).max().orElse(0);
+            boolean hasZero = equals.stream().anyMatch(service -> service.weight() == 0);
+            for (Service service : equals) {
+                // A server may omit a family from the additional section. Only a lookup shows that it is really gone.
+                boolean isWhole = families(service.addresses())
+                        .containsAll(families(before.getOrDefault(service.host(), List.of())));
+                entries.add(new Entry(
+                        Optional.of(service.host()),
+                        isWhole ? service.addresses() : List.of(),
+                        service.port(),
+                        hasZero ? besideZero(service.weight(), largest) : service.weight(),
+                        tier));
+            }
+            tier++;
+        }
+        return entries;
+    }
+
+    /**
+     * Converts a weight of a priority in which some record has weight 0. By RFC 2782, such records are equal if there
+     * are no others, and otherwise have "a very small chance": here at most 1 % of the largest weight.
+     */
+    private static int besideZero(int weight, int largest) {
+        return largest == 0 ? Listing.USUAL_WEIGHT : Math.max(1, weight * Math.ceilDiv(Listing.USUAL_WEIGHT, largest));
+    }
+
+    private static Set<IpAddress.Family> families(List<IpAddress> addresses) {
+        return addresses.stream().map(IpAddress::family).collect(Collectors.toSet());
+    }
+
+    /** Returns one member per endpoint. Among duplicates, the lowest tier wins, and then the highest weight. */
+    static List<Member> members(List<Entry> entries, Function<String, List<IpAddress>> lookedUp) {
+        List<Member> all = new ArrayList<>();
+        for (Entry entry : entries) {
+            for (IpAddress address :
+                    entry.addresses().isEmpty() ? lookedUp.apply(entry.host().orElseThrow()) : entry.addresses()) {
+                Endpoint endpoint = new Endpoint(address, Optional.empty(), entry.port());
+                all.add(new Member(endpoint, entry.weight(), entry.tier(), entry.host()));
+            }
+        }
+        all.sort(ORDER);
+        Set<Endpoint> seen = new HashSet<>();
+        all.removeIf(member -> !seen.add(member.endpoint()));
+        return List.copyOf(all);
+    }
+}

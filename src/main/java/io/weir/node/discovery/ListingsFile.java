@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.discovery;
+
+import io.weir.engine.facts.Listing;
+import io.weir.engine.facts.Listing.Member;
+import io.weir.linux.files.LineFile;
+import io.weir.linux.files.OwnFiles;
+import io.weir.model.Endpoint;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the discovered targets, so that a node can start while their sources are down. Format:
+ *
+ * <pre>
+ * weir-discovered 1
+ * source SOURCE
+ * ENDPOINT WEIGHT TIER [HOST]
+ * end
+ * </pre>
+ */
+final class ListingsFile {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ListingsFile.class);
+    private static final String FIRST_LINE = "weir-discovered 1";
+    private static final String SOURCE = "source ";
+    private static final String LAST_LINE = "end";
+    private static final int MAX_BYTES = 64 << 20;
+
+    private final LineFile file;
+
+    ListingsFile(Path path) {
+        this.file = new LineFile(path, OwnFiles.FOR_ALL, MAX_BYTES);
+    }
+
+    /** Returns the lists by source. A file that is damaged or of a later version is ignored as a whole. */
+    Map<String, Listing> read() {
+        try {
+            return file.read().map(text -> parse(text.lines().toList())).orElse(Map.of());
+        } catch (IOException | IllegalArgumentException unreadable) {
+            LOG.warn("the discovered targets in {} are not restored: {}", file.path(), unreadable.getMessage());
+            return Map.of();
+        }
+    }
+
+    private static Map<String, Listing> parse(List<String> lines) {
+        if (lines.size() < 2
+                || !lines.getFirst().equals(FIRST_LINE)
+                || !lines.getLast().equals(LAST_LINE)) {
+            throw new IllegalArgumentException("it is damaged, or of a later version");
+        }
+        Map<String, Listing> listings = new HashMap<>();
+        List<Member> members = new ArrayList<>();
+        for (String line : lines.subList(1, lines.size() - 1).reversed()) {
+            if (line.startsWith(SOURCE)) {
+                listings.put(line.substring(SOURCE.length()), new Listing(members.reversed(), Set.of()));
+                members.clear();
+            } else if (line.matches("\\S+ [0-9]{1,5} [0-9]{1,5}( \\S+)?")) {
+                List<String> words = List.of(line.split(" "));
+                members.add(new Member(
+                        Endpoint.parse(words.get(0)),
+                        Integer.parseInt(words.get(1)),
+                        Integer.parseInt(words.get(2)),
+                        words.stream().skip(3).findFirst()));
+            } else {
+                throw new IllegalArgumentException("a line is damaged");
+            }
+        }
+        return listings;
+    }
+
+    /** Replaces the file, or removes it if there are no lists. Returns the reason for a failure. */
+    Optional<String> write(Map<String, Listing> listings) {
+        if (listings.isEmpty()) {
+            file.remove();
+            return Optional.empty();
+        }
+        List<String> lines = new ArrayList<>(List.of(FIRST_LINE));
+        new TreeMap<>(listings).forEach((source, listing) -> {
+            lines.add(SOURCE + source);
+            listing.members()
+                    .forEach(member -> lines.add(member.endpoint() + " " + member.weight() + " " + member.tier()
+                            + member.host().map(host -> " " + host).orElse("")));
+        });
+        lines.add(LAST_LINE);
+        try {
+            file.write(lines);
+            return Optional.empty();
+        } catch (IOException failed) {
+            return Optional.of(
+                    "cannot write " + file.path() + " (" + failed.getMessage()
+                            + "), so a restart could lose the discovered targets: free some disk space, and let weir's user write to its directory");
+        }
+    }
+}

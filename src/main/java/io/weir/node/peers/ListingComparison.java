@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.engine.facts.Listing;
+import io.weir.model.Hashes;
+import io.weir.model.NodeId;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Finds peers that discover other targets than this node. Nodes read a source at different times, so their lists may
+ * never be equal at one moment. Two nodes therefore differ only if they have had no list in common during a whole
+ * window. Times are in milliseconds.
+ */
+final class ListingComparison {
+
+    private static final long MIN_WINDOW_MS = 10_000;
+
+    /** This node's sources by their hash, which is how peers name them. */
+    private Map<String, Own> own = Map.of();
+
+    private final Map<PeerSource, History> peers = new HashMap<>();
+
+    private record Own(String source, Listing listing, String hash, long windowMs, History history) {}
+
+    private record PeerSource(NodeId peer, String sourceHash) {}
+
+    record Difference(NodeId peer, String source) {}
+
+    /** The hashes of a node's recent lists of one source, each with the time when the node last had it. */
+    private record History(long began, Map<String, Long> lastSeen) {
+
+        History(long began) {
+            this(began, new HashMap<>());
+        }
+
+        void expire(long before) {
+            lastSeen.values().removeIf(time -> time < before);
+        }
+    }
+
+    /**
+     * Records this node's lists, and returns the hashes to send to the peers.
+     *
+     * @param sources the configured sources, each with its refresh interval
+     */
+    synchronized Map<String, String> update(
+            Map<String, Duration> sources, Map<String, Listing> listings, Set<NodeId> living, long now) {
+        Map<String, Own> next = new HashMap<>();
+        Map<String, String> hashes = new HashMap<>();
+        sources.forEach((source, refresh) -> {
+            String key = Hashes.fingerprint(Stream.of(source));
+            Own before = own.get(key);
+            Listing listing = listings.getOrDefault(source, Listing.EMPTY);
+            String hash = before != null && before.listing().equals(listing) ? before.hash() : hash(listing);
+            History history = before == null ? new History(now) : before.history();
+            long window = Math.max(MIN_WINDOW_MS, 2 * refresh.toMillis());
+            history.lastSeen().put(hash, now);
+            history.expire(now - window);
+            next.put(key, new Own(source, listing, hash, window, history));
+            hashes.put(key, hash);
+        });
+        own = next;
+        peers.entrySet().removeIf(peer -> {
+            Own here = next.get(peer.getKey().sourceHash());
+            peer.getValue().expire(here == null ? Long.MAX_VALUE : now - here.windowMs());
+            return peer.getValue().lastSeen().isEmpty()
+                    || !living.contains(peer.getKey().peer());
+        });
+        return hashes;
+    }
+
+    private static String hash(Listing listing) {
+        return Hashes.fingerprint(listing.members().stream()
+                .map(member -> member.endpoint() + " " + member.weight() + " " + member.tier() + "\n"));
+    }
+
+    synchronized void received(NodeId peer, Map<String, String> hashes, long now) {
+        hashes.forEach((source, hash) -> {
+            if (own.containsKey(source)) {
+                peers.computeIfAbsent(new PeerSource(peer, source), _ -> new History(now))
+                        .lastSeen()
+                        .put(hash, now);
+            }
+        });
+    }
+
+    synchronized List<Difference> differing(long now) {
+        return peers.entrySet().stream()
+                .flatMap(peer -> Stream.ofNullable(own.get(peer.getKey().sourceHash()))
+                        .filter(here -> now - peer.getValue().began() >= here.windowMs()
+                                && Collections.disjoint(
+                                        here.history().lastSeen().keySet(),
+                                        peer.getValue().lastSeen().keySet()))
+                        .map(here -> new Difference(peer.getKey().peer(), here.source())))
+                .toList();
+    }
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.model.IpAddress;
+import java.util.List;
+
+/** The result of looking up SRV records (RFC 2782). */
+public sealed interface ServiceAnswer {
+
+    /** A complete answer. It has no records if the domain declares, by the target ".", that the service is absent. */
+    record Found(List<Service> services) implements ServiceAnswer {}
+
+    /** No server answered completely, or the name has no SRV records. */
+    record Failed(String why) implements ServiceAnswer {}
+
+    /**
+     * One SRV record.
+     *
+     * @param host the target's absolute name, in lower case and with the final dot
+     * @param addresses the target's usable addresses in the answer's additional section
+     */
+    record Service(String host, int port, int priority, int weight, List<IpAddress> addresses) {}
+}

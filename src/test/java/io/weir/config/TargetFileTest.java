@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.TargetFile.InvalidFileException;
+import io.weir.model.Desired;
+import io.weir.model.Settings;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the reader of files of targets, and the configuration keys of sources. In the rows, ~ is a line end. */
+class TargetFileTest {
+
+    @TempDir
+    private Path directory;
+
+    private Path file() {
+        return directory.resolve("web");
+    }
+
+    private String read(String text, Integer... knownPorts) throws IOException, InvalidFileException {
+        Files.writeString(file(), text.replace('~', '\n'));
+        return read(Set.of(knownPorts));
+    }
+
+    private String read(Set<Integer> knownPorts) throws InvalidFileException {
+        return TargetFile.read(file(), knownPorts).stream()
+                .map(target -> target.destination().text() + "=" + target.weight())
+                .collect(Collectors.joining(" "));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            10.0.0.1:80~ # spare~~ db.example.com:5432 # main~          | 10.0.0.1:80=100 db.example.com:5432=100
+            [2001:db8::1]:80~[::1]:81~                                  | [2001:db8::1]:80=100 [::1]:81=100
+            10.0.0.1:80                                                 | 10.0.0.1:80=100
+            10.0.0.1:80~10.0.0.2:80                                     | 10.0.0.1:80=100 10.0.0.2:80=100
+            10.0.0.1:80~10.0.0.2:9000                                   | 10.0.0.1:80=100 10.0.0.2:9000=100
+            [{"labels": {"weight": "5", "a": {}}, "targets": ["a:1"]}]  | a:1=5
+            [{"targets": ["a:1"], "labels": {"weight": 0}}, {"targets": ["b:2"], "labels": null}] | a:1=0 b:2=100
+            ~ [ ]~                                                      | ''
+            [{"targets": []}]                                           | ''
+            """)
+    void both_formats_are_read(String text, String expected) throws Exception {
+        assertThat(read(text)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                                                  | is empty
+            ~ # nothing~                                        | is empty
+            10.0.0.1:80~secret~                                 | line 2 has an invalid target
+            10.0.0.1:0~                                         | line 1 has an invalid target
+            secret:65536~                                       | line 1 has an invalid target
+            10.0.0.256:80~                                      | line 1 has an invalid target
+            10.0.0.o:80~                                        | line 1 has an invalid target
+            null~                                               | line 1 has an invalid target
+            0.0.0.0:80~                                         | line 1 has a link-local address, or one that is not of one host
+            [fe80::1%eth0]:80~                                  | line 1 has a link-local address
+            10.0.0.1:8080~10.0.0.2:80                           | line 2 has no line end
+            {"targets": ["a:1"]}                                | line 1 does not begin a list
+            ["secret:1"]                                        | line 1 has no object
+            [~{"secret": ["a:1"]}]                              | line 2 has an unknown key
+            [{"targets": null}]                                 | line 1 has an unknown key, or a value of the wrong type
+            [{"targets": [["a:1"]]}]                            | line 1 has an invalid target
+            [{"labels": {}}]                                    | line 1 ends an object without "targets"
+            [{"targets": [], "targets": []}]                    | line 1 is not valid JSON
+            [{"targets": [], "labels": {"weight": "65536"}}]    | line 1 has an invalid weight
+            [{"targets": [], "labels": {"weight": 1.5}}]        | line 1 has an invalid weight
+            []~[]                                               | line 2 follows the end of the list
+            """)
+    void an_error_names_the_file_and_line_but_does_not_quote_the_content(String text, String expected) {
+        assertThatThrownBy(() -> read(text))
+                .isInstanceOf(InvalidFileException.class)
+                .hasMessageStartingWith(file().toString())
+                .hasMessageContaining(expected)
+                .hasMessageNotContaining("secret");
+    }
+
+    @Test
+    void json_that_is_cut_anywhere_is_refused() {
+        String whole = "[{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}, {\"targets\": []}]";
+        IntStream.range(0, whole.length())
+                .mapToObj(length -> whole.substring(0, length))
+                .forEach(part -> assertThatThrownBy(() -> read(part), part).isInstanceOf(InvalidFileException.class));
+    }
+
+    @Test
+    void the_previous_ports_reveal_a_port_that_is_cut_short() throws Exception {
+        assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no line end");
+        assertThatThrownBy(() -> read("10.0.0.1:80", 80, 8080)).hasMessageContaining("line 1 has no line end");
+        assertThat(read("10.0.0.1:80~", 8080)).isEqualTo("10.0.0.1:80=100");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a:1\r\n", "[{\"targets\":\r\n[\"a:1\"]}]\r\n"})
+    void files_from_windows_are_read(String text) throws Exception {
+        assertThat(read("\ufeff" + text)).isEqualTo("a:1=100");
+        Files.writeString(file(), "\ufeff" + text, StandardCharsets.UTF_16LE);
+        assertThat(read(Set.of())).isEqualTo("a:1=100");
+    }
+
+    @Test
+    void a_missing_file_a_fifo_and_too_much_content_are_refused() throws Exception {
+        assertThatThrownBy(() -> read(Set.of())).hasMessageStartingWith("cannot read " + file());
+        assertThat(read("a:1~".repeat(1024))).isNotEmpty();
+        assertThatThrownBy(() -> read("a:1~".repeat(1025))).hasMessageContaining("line 1025 exceeds the limit");
+        assertThatThrownBy(() -> read("a:1~" + "#".repeat(4 << 20))).hasMessageContaining("is larger than 4 MiB");
+        Files.delete(file());
+        Run.command("mkfifo", file().toString());
+        assertThatThrownBy(() -> read(Set.of())).hasMessageContaining("is not a regular file");
+    }
+
+    private static String config(String keys) {
+        return "{:proxies [{:name \"web\" :listen {:address \"192.0.2.1\" :port 80} " + keys + "}]}";
+    }
+
+    @Test
+    void sources_in_all_kinds_of_groups_are_written_as_they_were_read() {
+        Desired desired = ConfigFile.parse(config("""
+                :default-target [{:srv "_a._tcp.test" :dns-refresh-seconds 5 :optional true} {:file "web" :backup true} "file:80"]
+                :source-routes [{:source "10.0.0.0/8" :target {:file "/run/a b.json" :name "a"}}]
+                :sni-routes [{:sni-hostname "a.test" :target {:srv "_b._tcp.test"}}]
+                """), "");
+
+        assertThat(desired.proxies()
+                        .getFirst()
+                        .targets()
+                        .map(target -> target.destination().text()))
+                .containsExactly("srv:_a._tcp.test", "file:web", "file:80", "file:/run/a b.json", "srv:_b._tcp.test");
+        assertThat(ConfigFile.parse(ConfigText.of(desired), "")).isEqualTo(desired);
+        assertThat(ConfigFile.parse(SharedText.of(desired), "")).isEqualTo(desired);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {:srv "_a._tcp.test" :port 80}  | give each target its port
+            {:srv "a b"}                    | is not a valid host name
+            {:srv "a" :file "b"}            | found both :srv and :file
+            {:file "../web"}                | write the absolute path
+            {:file ""}                      | default-target.file
+            {:host "file:web" :port 80}     | is not a valid host name
+            [{:file "a"} {:file "./a"}]     | file:a is in this group twice
+            """)
+    void an_invalid_source_is_refused(String target, String expected) {
+        assertThatThrownBy(() -> ConfigFile.parse(config(":default-target " + target), ""))
+                .hasMessageContaining(expected);
+    }
+
+    @Test
+    void check_warns_of_an_unusable_file_beside_the_configuration() throws IOException {
+        Path config = Files.writeString(directory.resolve("weir.edn"), config(":default-target {:file \"web\"}"));
+        Files.writeString(file(), "a:1\nb\n");
+        assertThat(ConfigFile.read(config).warnings()).anyMatch(line -> line.contains(file() + ": line 2"));
+
+        Files.writeString(file(), "a:1\n");
+        assertThat(ConfigFile.read(config).warnings()).noneMatch(line -> line.contains(".file"));
+    }
+
+    @Test
+    void a_revision_can_name_only_files_beside_the_configuration_even_if_it_has_a_list_of_that_name() {
+        assertThat(revision("web", "").proxies()).hasSize(1);
+        assertThat(revision(file().toString(), "").proxies()).hasSize(1);
+        for (String list : Set.of("", "\n;; weir-list 1 /run/web lb 0 0000000000000000 \n")) {
+            assertThatThrownBy(() -> revision("/run/web", list)).hasMessageContaining("a revision can name only files");
+        }
+    }
+
+    private Desired revision(String file, String list) {
+        String text = config(":default-target {:file \"" + file + "\"}") + list;
+        return SharedText.read(text, "", Settings.DEFAULT, Optional.of(directory), Map.of())
+                .desired();
+    }
+}

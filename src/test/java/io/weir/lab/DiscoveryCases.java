@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests targets from SRV records and from a file. dnsmasq is the host's only DNS server. */
+abstract class DiscoveryCases {
+
+    private static final String SERVICE = "_web._tcp.site.test";
+    private static final String SRV = "{:srv \"" + SERVICE + "\" :dns-refresh-seconds 1}";
+
+    private final RestartableNode node;
+    private final ControlSite control;
+    private Optional<Program> dns = Optional.empty();
+
+    DiscoveryCases(RestartableNode node) {
+        this.node = node;
+        this.control = node.control();
+    }
+
+    @Test
+    void srv_records_give_targets_weights_and_backups_and_survive_a_restart_without_dns() throws IOException {
+        dns(Stream.of(srv(1, 8080, 10, 7), srv(2, 8080, 20, 5), srv(3, 8080, 30, 5)));
+        node.serve(node.config(SRV));
+        assertThat(control.console().weights()).containsExactly(7, 0, 0);
+        assertThat(targets().map(target -> target.path("backup").asBoolean())).containsExactly(false, true, true);
+        assertThat(control.weir()
+                        .command("explain", "192.0.2.12", Site.VIP_V4 + ":" + Site.PORT)
+                        .output())
+                .anyMatch(line -> line.contains(control.target(1) + " from srv:" + SERVICE));
+        try (Conversation established = control.open()) {
+            assertThat(established.ask()).isEqualTo("web1");
+
+            control.console().post("drains", "{\"target\": \"" + control.target(1) + "\"}");
+            assertThat(answer()).as("the next priority takes over").isEqualTo("web2");
+            control.console().delete("drains/" + control.target(1));
+
+            dns(Stream.of(srv(3, 8080, 10, 0)));
+            Await.until("only the third server is listed", () -> ids().equals(List.of(id(3))));
+            assertThat(answer()).isEqualTo("web3");
+            assertThat(established.ask()).isEqualTo("web1");
+
+            stopDns();
+            Await.until("the node reports that DNS is down", () -> outage().contains(SERVICE));
+            node.process().stop();
+            node.start(node.config(SRV));
+            assertThat(ids()).containsExactly(id(3));
+            assertThat(answer()).isEqualTo("web3");
+            assertThat(established.ask()).isEqualTo("web1");
+        }
+    }
+
+    @Test
+    void a_truncated_srv_answer_is_repeated_over_tcp_and_is_never_used_in_part() {
+        String name = "_many._tcp.site.test";
+        dns(IntStream.range(9000, 9100).mapToObj(port -> srv(1, port, 0, 0).replace(SERVICE, name)));
+        Host balancer = control.site().balancer();
+        node.serve(node.config(SRV.replace(SERVICE, name)));
+        assertThat(ids()).as("one address with 100 ports").hasSize(100).doesNotHaveDuplicates();
+
+        balancer.run(
+                "nft 'table inet dns { chain out { type filter hook output priority 0; tcp dport 53 reject with tcp reset; }; }'");
+        try {
+            Await.until("the node reports that it gets no whole answer", () -> outage().contains(name));
+            assertThat(ids()).hasSize(100);
+        } finally {
+            balancer.run("nft delete table inet dns");
+        }
+        Await.until("the outage is over", () -> outage().isEmpty());
+
+        dns(Stream.of("--srv-host=" + name));
+        Await.until("the target . empties the list", () -> ids().equals(List.of("srv:" + name)));
+    }
+
+    @Test
+    void a_file_changes_the_targets_but_not_while_it_is_broken() throws IOException {
+        Path file = control.site().lab().file("web.json");
+        replace(file, id(1) + "\n");
+        node.serve(node.config("{:file \"web.json\"}"));
+        try (Conversation established = control.open()) {
+            assertThat(established.ask()).isEqualTo("web1");
+
+            replace(file, "[{\"targets\": [\"" + id(2) + "\"], \"labels\": {\"weight\": \"50\"}}]");
+            Await.until("the second server is listed", () -> ids().equals(List.of(id(2))));
+            assertThat(answer()).isEqualTo("web2");
+            assertThat(control.console().weights()).containsExactly(50);
+            assertThat(control.weir().command("status").output())
+                    .anyMatch(line -> line.contains(id(2) + " from file:web.json"));
+
+            replace(file, "[\n{\"targets\": [\"" + id(3));
+            Await.until("the node reports the file", () -> outage().contains(file + ": line 2 is not valid JSON"));
+            assertThat(answer()).isEqualTo("web2");
+
+            replace(file, "[]");
+            Await.until("the list is empty", () -> ids().equals(List.of("file:web.json")));
+            assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
+            assertThat(established.ask()).isEqualTo("web1");
+        }
+        assertThat(control.weir().reload(node.config("{:file \"typo.json\"}")).errors())
+                .anyMatch(line -> line.contains("no targets can be read from typo.json"));
+        assertThatThrownBy(() -> control.console().put("proxies/web/targets", "{\"file\": \"" + file + "\"}"))
+                .hasMessageContaining("only the configuration file may name the file");
+        control.weir().reconfigure(node.config(control.targets(100))); // ends the outage reload_failed
+    }
+
+    private static void replace(Path file, String text) throws IOException {
+        Files.move(Files.writeString(file.resolveSibling("next"), text), file, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private String srv(int server, int port, int priority, int weight) {
+        return "--srv-host=%s,web%d.site.test,%d,%d,%d".formatted(SERVICE, server, port, priority, weight);
+    }
+
+    /** Starts dnsmasq with these records, in place of the one that runs. */
+    private void dns(Stream<String> records) {
+        stopDns();
+        Stream<String> hosts = IntStream.rangeClosed(1, 3)
+                .mapToObj(server -> "--host-record=web" + server + ".site.test,"
+                        + control.target(server).address());
+        dns = Optional.of(Dnsmasq.start(
+                control.site().balancer(), Stream.concat(hosts, records).toArray(String[]::new)));
+    }
+
+    @AfterEach
+    void stopDns() {
+        dns.ifPresent(Program::stop);
+        dns = Optional.empty();
+    }
+
+    private String answer() throws IOException {
+        try (Conversation conversation = control.open()) {
+            return conversation.ask();
+        }
+    }
+
+    private String id(int server) {
+        return control.target(server).toString();
+    }
+
+    private Stream<JsonNode> targets() {
+        return control.console().get("health/web").path("targets").valueStream();
+    }
+
+    private List<String> ids() {
+        return targets().map(target -> target.path("target-id").asText()).toList();
+    }
+
+    private String outage() {
+        return control.console()
+                .get("status")
+                .path("outages")
+                .valueStream()
+                .filter(outage -> outage.path("kind").asText().equals("discovery_failed"))
+                .map(outage -> outage.path("message").asText())
+                .findFirst()
+                .orElse("");
+    }
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.discovery;
+
+import io.weir.engine.loop.Engine;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Creates the {@link Discovery} for a test whose configuration has no sources. */
+public final class NoSources {
+
+    private NoSources() {}
+
+    public static Discovery of(Engine engine) {
+        return new Discovery(
+                engine::tell, _ -> new CompletableFuture<>(), Optional.empty(), Path.of("/dev/null/none"), engine::now);
+    }
+}

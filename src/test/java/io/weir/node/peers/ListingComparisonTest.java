@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cluster.revision.ConfigFrame;
+import io.weir.engine.facts.Listing;
+import io.weir.model.Endpoint;
+import io.weir.model.NodeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Simulates two nodes that exchange the hashes of their lists once a second. The window is 20 s. */
+class ListingComparisonTest {
+
+    private static final NodeId PEER = new NodeId("peer");
+    private static final String SOURCE = "file:web";
+
+    /** Returns the seconds in which this node reports a difference. The arguments give each node's list by second. */
+    private static List<Integer> alarms(IntUnaryOperator here, IntUnaryOperator there) {
+        ListingComparison self = new ListingComparison();
+        ListingComparison peer = new ListingComparison();
+        return IntStream.range(0, 100)
+                .filter(second -> {
+                    update(self, here.applyAsInt(second), second);
+                    byte[] frame = new ConfigFrame.Discovers(update(peer, there.applyAsInt(second), second)).bytes();
+                    self.received(
+                            PEER,
+                            ((ConfigFrame.Discovers) ConfigFrame.read(frame).orElseThrow()).lists(),
+                            second * 1000L);
+                    return !self.differing(second * 1000L).isEmpty();
+                })
+                .boxed()
+                .toList();
+    }
+
+    private static Map<String, String> update(ListingComparison node, int list, int second) {
+        Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.1", 100 + list), 1, 0, Optional.empty());
+        return node.update(
+                Map.of(SOURCE, Duration.ofSeconds(10)),
+                Map.of(SOURCE, new Listing(List.of(member), Set.of())),
+                Set.of(PEER),
+                second * 1000L);
+    }
+
+    @Test
+    void nodes_that_follow_constant_changes_with_a_delay_do_not_differ() {
+        assertThat(alarms(second -> second, second -> second - 10)).isEmpty();
+        assertThat(alarms(second -> second - 10, second -> second)).isEmpty();
+    }
+
+    @Test
+    void a_peer_that_misses_a_change_differs_after_the_window_until_it_catches_up() {
+        assertThat(alarms(second -> second < 30 ? 1 : 2, second -> second < 70 ? 1 : 2))
+                .isEqualTo(IntStream.range(50, 70).boxed().toList());
+    }
+
+    @Test
+    void a_peer_that_never_had_the_same_list_differs_after_the_window() {
+        assertThat(alarms(_ -> 1, _ -> 2)).startsWith(20).hasSize(80);
+    }
+}
