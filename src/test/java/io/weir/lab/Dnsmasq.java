@@ -5,7 +5,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 
 /** Runs dnsmasq. It knows only the domain {@code test}, and forwards no queries. */
-final class Dnsmasq {
+public final class Dnsmasq {
 
     private Dnsmasq() {}
 
@@ -25,7 +25,7 @@ final class Dnsmasq {
     }
 
     /** Starts dnsmasq with extra command-line options. Without any, it has no records and listens on all addresses. */
-    static Program start(Host host, String... options) {
+    public static Program start(Host host, String... options) {
         Stream<String> common = Stream.of(
                 "dnsmasq",
                 "--keep-in-foreground",

@@ -18,7 +18,9 @@ import static io.weir.system.Feature.REVISION;
 import static io.weir.system.Feature.SERVER_RESETS;
 import static io.weir.system.Feature.SMALL_BACKLOG;
 import static io.weir.system.Feature.SOURCE_NETWORKS;
+import static io.weir.system.Feature.TARGETS_FROM_SRV;
 import static io.weir.system.Feature.TARGET_CHECK;
+import static io.weir.system.Feature.TARGET_FILES;
 import static io.weir.system.Feature.TARGET_NAMES;
 import static io.weir.system.Feature.UDP;
 import static io.weir.system.Feature.WEIGHTS;
@@ -29,8 +31,10 @@ import io.weir.system.Address.Family;
 import io.weir.system.Service.Route;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -207,7 +211,12 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
             // Weir enables :cross-family by default if a VIP has no target of the same address family. To test this
             // default, half of the services omit the key.
             case CROSS_FAMILY ->
-                service.listsVips() && !service.has(HOST_NAMES) && service.number() > 2 ? "" : ":cross-family true";
+                service.listsVips()
+                                && Stream.of(HOST_NAMES, TARGET_FILES, TARGETS_FROM_SRV)
+                                        .noneMatch(service::has)
+                                && service.number() > 2
+                        ? ""
+                        : ":cross-family true";
             case ROUND_ROBIN, LEAST_CONNECTIONS -> ":algorithm :" + feature;
             default -> feature.keys;
         };
@@ -250,21 +259,37 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     private String group(Service service, String proxy, Route route) {
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
-                .flatMap(server ->
-                        service.targetFamilies().stream().map(family -> target(service, proxy, route, server, family)))
+                .flatMap(server -> TargetFiles.lists(service, route, server)
+                        // The file stands in the place of the route's first server that no event removes.
+                        ? Stream.of(target(
+                                        service,
+                                        proxy,
+                                        route,
+                                        server,
+                                        service.targetFamilies().getFirst()))
+                                .filter(_ -> server == (route == Route.BY_SOURCE ? 2 : 0))
+                        : service.targetFamilies().stream()
+                                .map(family -> target(service, proxy, route, server, family)))
                 .collect(Collectors.joining("\n      ", "[", "]"));
     }
 
     private String target(Service service, String proxy, Route route, int server, Family family) {
         Address address = service.server(server);
         List<String> keys = new ArrayList<>();
+        boolean isInFile = TargetFiles.lists(service, route, server);
         keys.add(
-                service.has(HOST_NAMES)
-                        ? ":host \"%s\" :dns-refresh-seconds 5%s"
-                                .formatted(
-                                        hostName(address, family), scenario.releasedKeysOnly() ? "" : " :optional true")
-                        : ":ip \"%s\"".formatted(address.text(family)));
-        if (service.targetsHavePort()) {
+                isInFile
+                        ? ":file \"%s\"".formatted(TargetFiles.name(service, proxy, route))
+                        : service.has(TARGETS_FROM_SRV)
+                                ? ":srv \"%s\" :dns-refresh-seconds 5 :optional true"
+                                        .formatted(srvName(service, proxy, server, family))
+                                : service.has(HOST_NAMES)
+                                        ? ":host \"%s\" :dns-refresh-seconds 5%s"
+                                                .formatted(
+                                                        hostName(address, family),
+                                                        scenario.releasedKeysOnly() ? "" : " :optional true")
+                                        : ":ip \"%s\"".formatted(address.text(family)));
+        if (service.targetsHavePort() && !isInFile && !service.has(TARGETS_FROM_SRV)) {
             keys.add(":port " + service.targetPort(service.ports(proxy).getFirst()));
         }
         if (service.has(WEIGHTS)) {
@@ -289,10 +314,41 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
 
     /** Returns the name that the admin API uses for a configured target. */
     static String destination(Service service, int server, Family family) {
-        String id = service.targetId(service.name(), server, family);
+        if (TargetFiles.lists(service, Route.DEFAULT, server)) {
+            return "file:" + TargetFiles.name(service, service.name(), Route.DEFAULT);
+        }
+        if (service.has(TARGETS_FROM_SRV)) {
+            return "srv:" + srvName(service, service.name(), server, family);
+        }
+        return hostAndPort(service, service.name(), server, family);
+    }
+
+    static String hostAndPort(Service service, String proxy, int server, Family family) {
+        String id = service.targetId(proxy, server, family);
         return service.has(HOST_NAMES)
                 ? hostName(service.server(server), family) + id.substring(id.lastIndexOf(':'))
                 : id;
+    }
+
+    private static String srvName(Service service, String proxy, int server, Family family) {
+        return "_%s._tcp.%s".formatted(proxy, hostName(service.server(server), family));
+    }
+
+    /** Returns the options that give dnsmasq the scenario's SRV records; empty if it has none. */
+    List<String> dnsRecords() {
+        Set<String> records = new LinkedHashSet<>();
+        for (Service service : scenario.services()) {
+            for (String proxy : service.has(TARGETS_FROM_SRV) ? service.proxies() : List.<String>of()) {
+                int port = service.targetPort(service.ports(proxy).getFirst());
+                Service.SERVERS.forEach(server -> service.targetFamilies().forEach(family -> {
+                    String host = hostName(service.server(server), family);
+                    records.add("--host-record=%s,%s"
+                            .formatted(host, service.server(server).text(family)));
+                    records.add("--srv-host=%s,%s,%d".formatted(srvName(service, proxy, server, family), host, port));
+                }));
+            }
+        }
+        return List.copyOf(records);
     }
 
     /** Returns the content of the nodes' /etc/hosts. */

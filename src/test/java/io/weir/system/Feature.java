@@ -121,7 +121,11 @@ enum Feature {
      * The nodes announce their NAT source addresses with BGP. A full NAT connection must then survive the failure of
      * the node that opened it.
      */
-    SOURCE_NETWORKS(Kind.NEWER_SITE);
+    SOURCE_NETWORKS(Kind.NEWER_SITE),
+    /** The targets, except backups, come from files. See {@link TargetFiles}. */
+    TARGET_FILES(Kind.NEWER_OPTION),
+    /** Each target comes from an SRV record. */
+    TARGETS_FROM_SRV(Kind.NEWER_OPTION);
 
     /**
      * The kinds of features. NETWORK, SITE, NEWER_SITE, EVENT and ACCIDENT features apply to a whole scenario. The
@@ -223,6 +227,9 @@ enum Feature {
             // If a server runs on a node, the router may send the server's replies back to that same node. Weir
             // forwards such replies but does not trust them, so it would miss the server's FIN; see docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
+            // A discovered target always has one port.
+            case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
+            case TARGETS_FROM_SRV -> List.of(PORT_RANGE, HOST_NAMES);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

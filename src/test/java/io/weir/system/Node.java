@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.lab.Dnsmasq;
 import io.weir.lab.Host;
 import io.weir.lab.Lab;
 import io.weir.lab.Program;
@@ -37,6 +38,8 @@ final class Node {
     private final List<Program> processes = new ArrayList<>();
     private int boots;
     private String hosts = "";
+    private List<String> dnsRecords = List.of();
+    private int bootOfDns;
     private volatile Host host;
     private volatile boolean isPowered;
 
@@ -95,7 +98,8 @@ final class Node {
 
     void configure(Configuration configuration) {
         lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl")));
-        // No DNS server listens on 127.0.0.1, so the lookup of a name that is not in the hosts file fails at once.
+        dnsRecords = configuration.dnsRecords();
+        // The DNS server on 127.0.0.1 is absent or forwards nothing, so the lookup of an unknown name fails at once.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
     }
@@ -143,6 +147,10 @@ final class Node {
     }
 
     void start() {
+        if (!dnsRecords.isEmpty() && bootOfDns != boots) {
+            bootOfDns = boots;
+            Dnsmasq.start(host, dnsRecords.toArray(String[]::new));
+        }
         processes.add(host.start(words("run")));
     }
 

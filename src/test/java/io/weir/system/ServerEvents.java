@@ -93,6 +93,9 @@ record ServerEvents(Site site, History history, int server) {
     private void apply(Version version) {
         history.log((site.scenario.has(REVISION) ? "revision " : "reload ") + version);
         site.apply(site.configuration().with(version));
+        if (version != Version.SERVER_REMOVED) {
+            new TargetFiles(site).awaitComplete();
+        }
     }
 
     private void takeOut(Runnable out, Runnable in) {

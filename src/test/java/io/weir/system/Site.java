@@ -56,6 +56,7 @@ final class Site {
     }
 
     void start() {
+        new TargetFiles(this).write(_ -> true);
         for (Node node : nodes) {
             node.configure(configuration);
             node.start();
@@ -74,6 +75,7 @@ final class Site {
     /** Applies a configuration to all nodes, either as a cluster-wide revision or by reloading each node. */
     void apply(Configuration next) {
         configuration = next;
+        new TargetFiles(this).write(_ -> next.version() != Version.SERVER_REMOVED);
         if (scenario.has(Feature.REVISION)) {
             nodes.forEach(node -> node.writeHosts(next));
             nodes.getLast().call("POST", "revisions", Map.of("text", next.shared()));

@@ -87,7 +87,9 @@ class SystemScenariosTest {
 
     @Test
     void scenarios_for_an_earlier_version_omit_the_newer_keys() {
-        String[] newerKeys = {":optional", ":local-clients", ":cross-family", ":per-datagram", ":on-idle"};
+        String[] newerKeys = {
+            ":optional", ":local-clients", ":cross-family", ":per-datagram", ":on-idle", ":srv", ":file"
+        };
         Function<Scenario, String> text = scenario -> new Configuration(scenario, Version.FIRST).shared();
         assertThat(String.join("", scenarios(50).map(text).toList())).contains(newerKeys);
         scenarios(50)

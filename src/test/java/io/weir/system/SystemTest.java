@@ -10,6 +10,7 @@ import static io.weir.system.Feature.FULL_NAT;
 import static io.weir.system.Feature.GATEWAY;
 import static io.weir.system.Feature.GUE;
 import static io.weir.system.Feature.HAIRPIN;
+import static io.weir.system.Feature.HOST_NAMES;
 import static io.weir.system.Feature.IPIP;
 import static io.weir.system.Feature.IPV4;
 import static io.weir.system.Feature.KILL;
@@ -28,9 +29,12 @@ import static io.weir.system.Feature.SERVERS_ON_NODES;
 import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SMALL_BACKLOG;
 import static io.weir.system.Feature.SOURCE_NETWORKS;
+import static io.weir.system.Feature.SOURCE_ROUTE;
 import static io.weir.system.Feature.SPLIT;
 import static io.weir.system.Feature.STANDBY;
 import static io.weir.system.Feature.SYN_COOKIES;
+import static io.weir.system.Feature.TARGETS_FROM_SRV;
+import static io.weir.system.Feature.TARGET_FILES;
 import static io.weir.system.Feature.TWO_MASTERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -58,16 +62,19 @@ class SystemTest {
                     Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS, RESET_IDLE),
                     Set.of(RELOAD, SERVERS_ON_NODES, CROSS_FAMILY),
                     Set.of(LARGE_DATAGRAMS, GUE, DUAL_STACK),
-                    Set.of(LARGE_DATAGRAMS, CROSS_FAMILY)),
+                    Set.of(LARGE_DATAGRAMS, CROSS_FAMILY),
+                    Set.of(TARGET_FILES, RELOAD, STANDBY, SOURCE_ROUTE)),
             22L,
             List.of(
                     Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),
-                    Set.of(PER_DATAGRAM, CROSS_FAMILY)),
+                    Set.of(PER_DATAGRAM, CROSS_FAMILY),
+                    Set.of(TARGETS_FROM_SRV, SERVER_STOPS_LISTENING)),
             2_526_439L,
             List.of(
                     Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY, LIST_EMPTY, CROSS_FAMILY),
                     Set.of(SOURCE_NETWORKS, FULL_NAT, LONG, POWER_OFF),
-                    Set.of(PER_DATAGRAM, LARGE_DATAGRAMS, IPIP, IPV4)));
+                    Set.of(PER_DATAGRAM, LARGE_DATAGRAMS, IPIP, IPV4),
+                    Set.of(TARGET_FILES, HOST_NAMES, LONG, KILL, POWER_OFF)));
 
     @Test
     void a_random_scenario_passes_all_checks_in_each_network_topology() {

@@ -87,6 +87,8 @@ final class Trial {
                 .forEach(event -> steps.add(() -> {
                     if (event.kind == Feature.Kind.ACCIDENT) {
                         new Accidents(site, traffic, event).happen();
+                    } else if (TargetFiles.EVENTS.contains(event)) {
+                        new TargetFiles(site).changeAround(() -> happen(event));
                     } else {
                         happen(event);
                     }

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Configuration.REMOVED;
+import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.system.History.Period;
+import io.weir.system.History.Rule;
+import io.weir.system.Service.Route;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The files of the services with {@link Feature#TARGET_FILES}, one for each route. All nodes read the same files. */
+record TargetFiles(Site site) {
+
+    /** The events before and after which the files change. */
+    static final Set<Feature> EVENTS =
+            Set.of(Feature.KILL, Feature.RESTART, Feature.POWER_OFF, Feature.STANDBY, Feature.PLANNED_REBOOT);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    /** Whether a route takes a server from its file. */
+    static boolean lists(Service service, Route route, int server) {
+        return service.has(Feature.TARGET_FILES) && !(route == Route.DEFAULT && service.isBackup(server));
+    }
+
+    static String name(Service service, String proxy, Route route) {
+        return proxy + "-" + route + (isJson(service) ? ".json" : ".txt");
+    }
+
+    private static boolean isJson(Service service) {
+        return service.number() % 2 == 0;
+    }
+
+    private List<Service> services() {
+        return site.scenario.services().stream()
+                .filter(service -> service.has(Feature.TARGET_FILES))
+                .toList();
+    }
+
+    /** @param isComplete whether a service's files have the server {@link Configuration#REMOVED} */
+    void write(Predicate<Service> isComplete) {
+        for (Service service : services()) {
+            for (String proxy : service.proxies()) {
+                for (Route route : Route.values()) {
+                    Stream<String> ids = route.servers.stream()
+                            .filter(server -> lists(service, route, server))
+                            .filter(server -> server != REMOVED || isComplete.test(service))
+                            .flatMap(server -> service.targetFamilies().stream()
+                                    .map(family -> Configuration.hostAndPort(service, proxy, server, family)));
+                    replace(
+                            site.directory.resolve(name(service, proxy, route)),
+                            isJson(service)
+                                    ? ids.collect(Collectors.joining("\", \"", "[{\"targets\": [\"", "\"]}]"))
+                                    : ids.collect(Collectors.joining("\n", "", "\n")));
+                }
+            }
+        }
+    }
+
+    private static void replace(Path file, String text) {
+        try {
+            Files.move(Files.writeString(Path.of(file + ".new"), text), file, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /**
+     * Takes a server out of the files, deletes the files, and runs an event. The server must keep its connections and
+     * get no new ones, so a node that starts must use the targets that it has stored. Then the server returns.
+     * Services with backups keep the server, because the events expect their backups to be idle.
+     */
+    void changeAround(Runnable event) {
+        if (services().isEmpty()) {
+            event.run();
+            return;
+        }
+        History history = site.history;
+        List<Service> changing = services().stream()
+                .filter(service -> !service.has(Feature.BACKUP))
+                .toList();
+        Predicate<Connection> isChanging = one -> changing.contains(one.plan.service());
+        Predicate<Connection> isReset = isChanging.and(one -> one.plan.service().has(Feature.RESET_UNHEALTHY));
+        history.log("the files of targets lose server " + REMOVED + ", and are then deleted");
+        Period changes = history.begin(
+                Rule.POOL_CHANGES, isChanging.and(one -> one.server == REMOVED || !Judge.staysWhenOthersFail(one)));
+        Period ending = history.begin(
+                Rule.MAY_END,
+                isReset.or(isChanging.and(one -> one.plan.kind() == Connection.Kind.UDP))
+                        .and(one -> one.server == REMOVED));
+        history.during(Rule.MAY_BE_REFUSED, isReset, () -> {
+            write(service -> !changing.contains(service));
+            changing.forEach(service -> new Pools(site).awaitOut(service, REMOVED));
+            changing.forEach(this::awaitStored);
+        });
+        Period unused = history.begin(Rule.FORBIDDEN, isChanging.and(one -> one.server == REMOVED));
+        Run.shell("cd " + site.directory + "; rm p*-DEFAULT.* p*-BY_SOURCE.* p*-BY_NAME.*");
+        event.run();
+        unused.end();
+        history.log("the files of targets return, with server " + REMOVED);
+        write(_ -> true);
+        awaitComplete();
+        changing.forEach(new Pools(site)::restore);
+        changes.end();
+        ending.end();
+    }
+
+    /** Waits until each node has stored that a service lacks the server. */
+    private void awaitStored(Service service) {
+        OPERATIONS_SUCCEED.await(
+                TIMEOUT,
+                () -> site.onAnyNode(node -> {
+                    String stored = Run.shell("cat " + node.file("state") + "/discovered-????????");
+                    return service.proxies().stream()
+                            .flatMap(proxy -> service.targetIds(proxy, REMOVED).stream())
+                            .filter(stored::contains)
+                            .map(target -> service.name() + ": " + target + " is still stored")
+                            .findFirst();
+                }));
+    }
+
+    /** Waits until each node has the server {@link Configuration#REMOVED} again, in every route that lists it. */
+    void awaitComplete() {
+        for (Service service : services()) {
+            long routes = service.has(Feature.SOURCE_ROUTE) ? service.families().size() : 0;
+            long expected = (1 + routes) * service.targetFamilies().size();
+            OPERATIONS_SUCCEED.await(
+                    TIMEOUT,
+                    () -> site.onAnyNode(node -> service.proxies().stream()
+                            .filter(proxy -> node.get("health/" + proxy)
+                                            .path("targets")
+                                            .valueStream()
+                                            .map(target -> target.path("target-id"))
+                                            .map(JsonNode::asText)
+                                            .filter(service.targetIds(proxy, REMOVED)::contains)
+                                            .count()
+                                    < expected)
+                            .map(proxy -> proxy + ": server " + REMOVED + " does not return")
+                            .findFirst()));
+        }
+    }
+}
