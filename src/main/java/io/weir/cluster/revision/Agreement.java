@@ -165,7 +165,11 @@ public final class Agreement {
                 }
             }
             case ConfigFrame.Copy(Revision revision) -> take(revision, now);
-            case ConfigFrame.Serves _, ConfigFrame.Show _, ConfigFrame.Served _, ConfigFrame.Forget _ -> {}
+            case ConfigFrame.Serves _,
+                    ConfigFrame.Discovers _,
+                    ConfigFrame.Show _,
+                    ConfigFrame.Served _,
+                    ConfigFrame.Forget _ -> {}
         }
         step(now);
     }
