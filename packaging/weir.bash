@@ -16,12 +16,12 @@ _weir() {
     current=${words[-1]%_}
     unset 'words[-1]'
     for word in "${words[@]:1}"; do
-        [[ $word == -* || $previous =~ ^(-c|--(config|url|key-file|ca-file|proxy|timeout|force))$ ]] || arguments+=("$word")
+        [[ $word == -* || $previous =~ ^(-c|--(config|url|key-file|ca-file|proxy|timeout|force|rate))$ ]] || arguments+=("$word")
         previous=$word
     done
 
     case "$previous|${arguments[0]} ${#arguments[@]}" in
-    --proxy\|* | *\|health\ 1 | *\|backend\ 1 | *\|target\ 2) offered=$(_weir_names proxy-name) ;;
+    --proxy\|* | *\|health\ 1 | *\|backend\ 1 | *\|rebalance\ 1 | *\|target\ 2) offered=$(_weir_names proxy-name) ;;
     *\|setup\ *) ;;
     --target\|*) offered=$(_weir_names target-id) ;;
     *\|drain\ 1 | *\|undrain\ 1) offered=$(_weir_names '\(target-id\|name\)') ;;
@@ -29,7 +29,7 @@ _weir() {
     *\|target\ 1) offered=$'add\nremove\nweight' ;;
     *\|cluster\ 1) offered=$'status\nnodes\nsync\ndiff\ninvite\nforget' ;;
     esac
-    if [[ -z $offered || $current == -* || $previous =~ ^(-c|--(config|url|key-file|ca-file|timeout|force))$ ]]; then
+    if [[ -z $offered || $current == -* || $previous =~ ^(-c|--(config|url|key-file|ca-file|timeout|force|rate))$ ]]; then
         _complete_weir
         return
     fi

@@ -37,6 +37,7 @@ import java.util.stream.Stream;
  * @param operations the node's Java API, which reads and changes proxies and targets
  * @param weights changes the weight of one target
  * @param connections the connections in the flow table
+ * @param rebalances resets the surplus connections of overloaded targets
  * @param persistence the session persistence table, which maps clients to targets
  * @param load the open connections and limits of targets
  * @param stats connection statistics
@@ -60,6 +61,7 @@ public record ManagedNode(
         Operations operations,
         Weights weights,
         Connections connections,
+        Rebalances rebalances,
         Persistence persistence,
         TargetLoads load,
         Stats stats,

@@ -22,6 +22,7 @@ import io.weir.node.host.SystemdNotifier;
 import io.weir.node.peers.ClusterService.ClusterReload;
 import io.weir.node.peers.RevisionService;
 import io.weir.node.peers.StoredClientLists;
+import io.weir.node.rebalance.Rebalancer;
 import io.weir.node.reload.AdminReload;
 import io.weir.node.reload.ConfigSource;
 import io.weir.node.reload.ConfigWatch;
@@ -56,6 +57,7 @@ public final class Daemon implements Configurations, AutoCloseable {
     private final ReloadRequests requests;
     private final Optional<ConfigWatch> watch;
     private final VipReadiness readiness;
+    private final Rebalancer rebalancer;
     private final Scheduler scheduler = new Scheduler();
 
     /** Empty until startup is complete, because creating the notifier tells systemd that the node is ready. */
@@ -66,6 +68,15 @@ public final class Daemon implements Configurations, AutoCloseable {
         Settings settings = request.desired().settings();
         this.node = node;
         this.readiness = new VipReadiness(node, settings.pinPath());
+        this.rebalancer = new Rebalancer(new Rebalancer.NodeParts(
+                node.engine,
+                node.dataplane,
+                node.dataplane.loads(),
+                node.counts,
+                () -> new Rebalancer.NodeRole(
+                        node.vipRoles(),
+                        readiness.isOn(),
+                        node.cluster().status().size())));
         this.source = request.file()
                 .map(file -> new ConfigSource(
                         file,
@@ -172,6 +183,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                 node.operations,
                 node.operations::setWeight,
                 node.connections(),
+                rebalancer,
                 node.persistence(),
                 node.dataplane.loads(),
                 node.stats(),
@@ -254,6 +266,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         scheduler.close();
         watch.ifPresent(ConfigWatch::close);
         requests.close();
+        rebalancer.close();
         servers.close();
         readiness.close();
         record.remove();

@@ -41,6 +41,7 @@ import io.weir.node.operations.IdleProbes;
 import io.weir.node.operations.NodeStats;
 import io.weir.node.operations.StoredClients;
 import io.weir.node.operations.TrackedConnections;
+import io.weir.node.rebalance.Rebalancer;
 import io.weir.policy.VipRole;
 import io.weir.probe.CheckResult;
 import io.weir.probe.NameStatus;
@@ -79,6 +80,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -259,30 +261,41 @@ public final class Rig implements AutoCloseable {
 
     public final MemoryPersistence persistence = new MemoryPersistence(() -> 0);
 
+    /** The connection limit of each target, by index. The fake data path counts no connections against it. */
+    public final Map<Integer, Integer> limits = new ConcurrentHashMap<>();
+
+    private final TargetLoads loads = new TargetLoads() {
+        @Override
+        public int open(int target) {
+            return 0;
+        }
+
+        @Override
+        public int limit(int target) {
+            return limits.getOrDefault(target, 0);
+        }
+    };
+
+    public volatile Map<String, VipRole> vips = Map.of("clients", new VipRole.Master(0));
+
+    public final Rebalancer rebalancer = new Rebalancer(
+            new Rebalancer.NodeParts(engine, flows, loads, counted, () -> new Rebalancer.NodeRole(vips, false, 1)));
+
     public ManagedNode node() {
         return new ManagedNode(
                 operations,
                 operations::setWeight,
                 connections,
+                rebalancer,
                 new StoredClients(persistence, engine::snapshot),
-                new TargetLoads() {
-                    @Override
-                    public int open(int target) {
-                        return 0;
-                    }
-
-                    @Override
-                    public int limit(int target) {
-                        return 0;
-                    }
-                },
+                loads,
                 new Measured(),
                 new Diagnosis(engine::snapshot, new FakeInspection(), new FailureLog(failures), counted),
                 cluster,
                 engine::subscribe,
                 Optional.of(new Reloading()),
                 configurations,
-                () -> Map.of("clients", new VipRole.Master(0)),
+                () -> vips,
                 () -> bgp,
                 standby,
                 () -> List.of("the firewall drops something: accept it"),
@@ -377,6 +390,9 @@ public final class Rig implements AutoCloseable {
     public static final class Flows implements WalkedFlows {
         public final List<TrackedFlow> table = new CopyOnWriteArrayList<>();
 
+        /** Runs for each ended connection, so that a test can let its client reconnect. */
+        public volatile Consumer<Flow> afterEnd = _ -> {};
+
         public void add(int clients) {
             for (int i = 1; i <= clients; i++) {
                 Flow flow = new Flow(
@@ -402,6 +418,7 @@ public final class Rig implements AutoCloseable {
         @Override
         public void end(List<Flow> flows) {
             table.removeIf(tracked -> flows.contains(tracked.flow()));
+            flows.forEach(afterEnd);
         }
     }
 

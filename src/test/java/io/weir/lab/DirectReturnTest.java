@@ -49,4 +49,13 @@ class DirectReturnTest {
             super(office);
         }
     }
+
+    /** These tests cover all modes. They run here because this node's network allows direct return too. */
+    @Nested
+    @Order(3)
+    class Rebalancing extends RebalanceCases {
+        Rebalancing() {
+            super(office);
+        }
+    }
 }

@@ -37,6 +37,7 @@ public record RouteTable(List<Route> routes) {
                         new ProbeRoutes(node).routes(),
                         new ConnectionRoutes(node).routes(),
                         new DiagnosisRoutes(node, events).routes(),
+                        new RebalanceRoutes(node, events).routes(),
                         new PersistenceRoutes(node).routes(),
                         new TrafficRoutes(node).routes(),
                         new BalanceRoutes(node).routes(),

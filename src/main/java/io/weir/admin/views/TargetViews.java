@@ -198,7 +198,9 @@ public final class TargetViews {
                     names(checkers, node.cluster()::nameOf),
                     status.target().weight(),
                     status.weight(),
-                    reason(status, kind, isBackup)
+                    status.endpoint()
+                                    .flatMap(endpoint -> node.rebalances().steering(name, endpoint))
+                                    .orElseGet(() -> reason(status, kind, isBackup))
                             + open.map(count -> "; " + load(count, limit.orElseThrow()))
                                     .orElse(""),
                     kind,

@@ -72,6 +72,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
                             entry("health", HealthCommand::new),
                             entry("drain", DrainCommand::new),
                             entry("undrain", UndrainCommand::new),
+                            entry("rebalance", RebalanceCommand::new),
                             entry("persistence", PersistenceCommand::new))),
             new Group(
                     "Change the configuration of all nodes",

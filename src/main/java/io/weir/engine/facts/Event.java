@@ -124,6 +124,9 @@ public sealed interface Event {
     /** Cancels a drain, so that the target gets new connections again. */
     record Undrain(Optional<String> proxy, Endpoint target) implements Command {}
 
+    /** Replaces the temporary weights of a proxy that is being rebalanced. */
+    record Steer(String proxy, Steering steering) implements Command {}
+
     /** Opens, closes or resets a target's circuit breaker. An empty {@code proxy} means all proxies. */
     record ForceCircuit(Optional<String> proxy, Endpoint target, CircuitAction action) implements Command {}
 

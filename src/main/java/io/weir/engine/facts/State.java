@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
  * @param adjustments how {@code conditions} currently changes the targets' weights
  * @param peers the circuit breaker and drain state last received from the peers
  * @param checks the check results from which the targets' health is derived
+ * @param steering the temporary weights of each proxy that is being rebalanced
  */
 public record State(
         Optional<Desired> desired,
@@ -39,10 +40,18 @@ public record State(
         Conditions conditions,
         Map<ProxyTarget, Adjustment> adjustments,
         PeerFacts peers,
-        CheckResults checks) {
+        CheckResults checks,
+        Map<String, Steering> steering) {
 
     public static final State UNKNOWN = new State(
-            Optional.empty(), Map.of(), Observed.NOTHING, Conditions.NONE, Map.of(), PeerFacts.NONE, CheckResults.NONE);
+            Optional.empty(),
+            Map.of(),
+            Observed.NOTHING,
+            Conditions.NONE,
+            Map.of(),
+            PeerFacts.NONE,
+            CheckResults.NONE,
+            Map.of());
 
     public State {
         overrides = Map.copyOf(overrides);
@@ -64,7 +73,8 @@ public record State(
                 conditions,
                 Map.of(),
                 new PeerFacts(restored.draining(), restored.circuits(), drains),
-                new CheckResults(conditions.health(), Set.of(), Map.of()));
+                new CheckResults(conditions.health(), Set.of(), Map.of()),
+                Map.of());
     }
 
     /** Returns the target state to send to peers. Omits check failures caused by this host, such as a missing route. */
@@ -129,7 +139,8 @@ public record State(
     }
 
     private State configured(Desired other) {
-        State changed = new State(Optional.of(other), overrides, observed, conditions, adjustments, peers, checks);
+        State changed =
+                new State(Optional.of(other), overrides, observed, conditions, adjustments, peers, checks, steering);
         if (desired.isEmpty() || ConditionCopies.isEmpty(conditions) && checks.isEmpty()) {
             return changed.withConfiguredTargetsOnly();
         }
@@ -138,7 +149,7 @@ public record State(
     }
 
     public State with(Observed other) {
-        State changed = new State(desired, overrides, other, conditions, adjustments, peers, checks);
+        State changed = new State(desired, overrides, other, conditions, adjustments, peers, checks, steering);
         if (other.names() == observed.names() && other.former() == observed.former()) {
             return changed;
         }
@@ -155,21 +166,28 @@ public record State(
     }
 
     State with(CheckResults other) {
-        return new State(desired, overrides, observed, conditions, adjustments, peers, other);
+        return new State(desired, overrides, observed, conditions, adjustments, peers, other, steering);
     }
 
     State withOverrides(List<String> interfaces, boolean attached) {
         Map<String, Boolean> changed = new HashMap<>(overrides);
         interfaces.forEach(name -> changed.put(name, attached));
-        return new State(desired, changed, observed, conditions, adjustments, peers, checks);
+        return new State(desired, changed, observed, conditions, adjustments, peers, checks, steering);
+    }
+
+    State withSteering(String proxy, Steering other) {
+        Map<String, Steering> changed = new HashMap<>(steering);
+        changed.put(proxy, other);
+        changed.remove(proxy, Steering.NONE);
+        return new State(desired, overrides, observed, conditions, adjustments, peers, checks, Map.copyOf(changed));
     }
 
     public State with(Conditions other) {
-        return new State(desired, overrides, observed, other, adjustments, peers, checks);
+        return new State(desired, overrides, observed, other, adjustments, peers, checks, steering);
     }
 
     public State with(PeerFacts other) {
-        return new State(desired, overrides, observed, conditions, adjustments, other, checks);
+        return new State(desired, overrides, observed, conditions, adjustments, other, checks, steering);
     }
 
     /** Advances the state to the given time, by recomputing time-dependent weights such as those of slow start. */
@@ -187,7 +205,8 @@ public record State(
                 upToDate,
                 current.equals(adjustments) ? adjustments : current,
                 peers,
-                checks);
+                checks,
+                steering);
     }
 
     /** Discards the runtime state of targets that are no longer configured. */

@@ -65,6 +65,7 @@ public final class StateFold {
             case Event.ForceHealth force -> state.with(TargetFold.forced(state, force));
             case Event.StartDrain start -> TargetFold.drained(state, start, now);
             case Event.Undrain undrain -> state.with(TargetFold.undrained(state, undrain, now));
+            case Event.Steer steer -> state.withSteering(steer.proxy(), steer.steering());
             case Event.ForceCircuit force -> state.with(TargetFold.circuit(state, force, now));
             case Event.HealthChanged changed -> HealthFold.checked(state, changed, now);
             case Event.ChecksFailed failed ->

@@ -2,6 +2,7 @@ package io.weir.engine.plan;
 
 import io.weir.engine.GroupName;
 import io.weir.engine.facts.State;
+import io.weir.engine.facts.Steering;
 import io.weir.model.ControlPlane;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
@@ -19,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * External changes since the BPF maps were last updated. Only the proxies that they affect are recomputed.
@@ -36,9 +38,20 @@ public record ObservedChanges(
         return new ObservedChanges(
                 changed(before.links().orElse(Map.of()), after.links().orElse(Map.of())),
                 hosts(before, after),
-                changed(before.adjustments(), after.adjustments()),
+                reweighted(before, after),
                 !balancing(before).equals(balancing(after)),
                 !sources(before).equals(sources(after)));
+    }
+
+    private static Set<ProxyTarget> reweighted(State before, State after) {
+        Set<ProxyTarget> targets = new HashSet<>(changed(before.adjustments(), after.adjustments()));
+        for (String proxy : changed(before.steering(), after.steering())) {
+            Stream.of(before, after)
+                    .flatMap(state -> state.steering().getOrDefault(proxy, Steering.NONE).byWeights().keySet().stream())
+                    .flatMap(weights -> weights.keySet().stream())
+                    .forEach(endpoint -> targets.add(new ProxyTarget(proxy, endpoint)));
+        }
+        return targets;
     }
 
     private static Optional<ControlPlane.LoadBalancing> balancing(State state) {

@@ -5,6 +5,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.facts.State;
+import io.weir.engine.facts.Steering;
 import io.weir.engine.image.Image.RouteKey;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slice;
@@ -263,7 +264,7 @@ final class ProxyParts {
                             group, key -> GroupPlan.of(key, proxy, weighing, weighing.order(persistent), state));
             try {
                 int[] indices = claim(plan);
-                GroupKind kind = served ? new GroupKind(tables.of(plan.v4()), tables.of(plan.v6())) : NO_TABLES;
+                GroupKind kind = served ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
                 GroupPart part =
                         new GroupPart(group, persistent, indices, kind, SnapshotBuilder.targets(plan, this::index));
                 groups.added().add(part);
@@ -271,6 +272,10 @@ final class ProxyParts {
             } catch (RefusedException noRoom) {
                 throw new RefusedException(noRoom.reason(), place(name) + ": " + noRoom.getMessage());
             }
+        }
+
+        private Slice table(GroupPlan.TableDemand demand) {
+            return tables.of(SteeredTables.applied(demand, state.steering().getOrDefault(proxy.name(), Steering.NONE)));
         }
 
         private int index(Endpoint endpoint) {

@@ -128,6 +128,8 @@ class ContractTest {
                 new Call("GET", api + "connections/stats", api + "connections/stats", "", 200),
                 new Call("GET", api + "connections/failed", api + "connections/failed", "", 200),
                 new Call("GET", api + "explain", api + "explain?client=198.51.100.7&vip=192.0.2.80:80", "", 200),
+                new Call("GET", api + "proxies/{name}/rebalance", api + "proxies/web/rebalance", "", 200),
+                new Call("POST", api + "proxies/{name}/rebalance", api + "proxies/web/rebalance?rate=0", "", 422),
                 new Call("POST", api + "trace", api + "trace", "", 409),
                 new Call("DELETE", api + "connections", api + "connections?client=198.51.100.0/24", "", 200),
                 new Call("GET", api + "lb", api + "lb", "", 200),

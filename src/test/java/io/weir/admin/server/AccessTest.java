@@ -88,6 +88,14 @@ class AccessTest {
                             .statusCode())
                     .as("packets show payload")
                     .isEqualTo(403);
+            assertThat(rig.send(
+                                    "POST",
+                                    "/api/v1/proxies/web/rebalance",
+                                    Optional.empty(),
+                                    "X-API-Key",
+                                    "only-for-reading")
+                            .statusCode())
+                    .isEqualTo(403);
             assertThat(mayChange(rig, KEY)).isTrue();
         }
     }

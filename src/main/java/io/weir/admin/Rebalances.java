@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin;
+
+import io.weir.engine.GroupName;
+import io.weir.model.Endpoint;
+import java.util.List;
+import java.util.Optional;
+
+/** Resets the surplus connections of a proxy's overloaded targets, so that their clients reconnect to the others. */
+public interface Rebalances {
+
+    /** Resets per second. */
+    int DEFAULT_RATE = 50;
+
+    int MAX_RATE = 10_000;
+
+    enum RebalanceStatus {
+        /** The rebalance has not started. */
+        PLANNED,
+        RUNNING,
+        BALANCED,
+        /** The rebalance has ended without reaching the shares. */
+        INCOMPLETE,
+        /** The rebalance was ended early, for example because a target failed. */
+        STOPPED
+    }
+
+    /**
+     * @param group {@code default}, or the route's source or server name. Routes with the same targets and weights are
+     *     rebalanced together, and their names are separated by commas
+     * @param connections the open TCP connections that came through this group
+     * @param share the number of connections that the target should have
+     */
+    record RebalanceTargetView(String group, String targetId, int connections, int share, int planned, int reset) {}
+
+    /**
+     * @param planned the number of resets that will not be exceeded
+     * @param targets empty in progress reports
+     * @param notes limitations that the operator should know before confirming
+     * @param clients the addresses and ports of the clients that were reset since the previous report
+     */
+    record RebalanceView(
+            String proxyName,
+            RebalanceStatus status,
+            String message,
+            int planned,
+            int reset,
+            List<RebalanceTargetView> targets,
+            List<String> notes,
+            List<String> clients) {}
+
+    /** A running rebalance. It resets connections only in {@link #step}. */
+    interface RunningRebalance {
+
+        /** @param nowMs the time of a monotonic clock */
+        RebalanceView step(long nowMs);
+
+        /** Ends the rebalance unless it has ended, and returns its result. Always call this method in the end. */
+        RebalanceView stop(String why);
+    }
+
+    /** Returns what a rebalance would do now. Throws RefusedException if the proxy cannot be rebalanced. */
+    RebalanceView plan(String proxy);
+
+    /** Throws RefusedException if the proxy cannot be rebalanced, or is being rebalanced already. */
+    RunningRebalance start(String proxy, int rate, int maxResets);
+
+    /** Describes how a running rebalance affects a target's new connections; empty if it does not. */
+    Optional<String> steering(GroupName group, Endpoint target);
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Rebalances;
+import io.weir.admin.Rebalances.RebalanceStatus;
+import io.weir.admin.Rebalances.RebalanceView;
+import io.weir.admin.Rebalances.RunningRebalance;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/** HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request. */
+record RebalanceRoutes(ManagedNode node, EventStreams events) {
+
+    private static final String PATH = "proxies/{name}/rebalance";
+    private static final long PAUSE_MS = 200;
+    private static final int MAX_RESETS = 999_999_999;
+
+    List<Route> routes() {
+        return List.of(
+                Route.get(PATH, "Show which connections a rebalance would reset")
+                        .returns(
+                                RebalanceView.class,
+                                request -> node.rebalances().plan(request.path("name"))),
+                Route.post(PATH, "Reset surplus connections, with progress as server-sent events; disconnect to stop")
+                        .query(
+                                "rate",
+                                "resets per second, 1 to " + Rebalances.MAX_RATE + "; default "
+                                        + Rebalances.DEFAULT_RATE,
+                                int.class)
+                        .query("max-resets", "the most connections to reset; default: the whole surplus", int.class)
+                        .answers(new Shape.Events(Shape.of(RebalanceView.class)))
+                        .by(this::rebalance));
+    }
+
+    private RouteResponse rebalance(Request request) {
+        String proxy = node.proxy(request.path("name")).proxy().name();
+        int rate = request.wholeQuery("rate", 1, Rebalances.MAX_RATE).orElse(Rebalances.DEFAULT_RATE);
+        int maxResets = request.wholeQuery("max-resets", 0, MAX_RESETS).orElse(MAX_RESETS);
+        return RouteResponse.ok((RouteResponse.Stream) response -> {
+            RunningRebalance rebalance = node.rebalances().start(proxy, rate, maxResets);
+            try {
+                response.setContentType("text/event-stream");
+                response.setHeader("X-Accel-Buffering", "no");
+                pump(rebalance, response.getOutputStream());
+            } catch (IOException gone) {
+                rebalance.stop("the caller has disconnected");
+            } catch (InterruptedException stopped) {
+                Thread.currentThread().interrupt();
+            } finally {
+                rebalance.stop("the request was aborted");
+            }
+        });
+    }
+
+    private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
+        BooleanSupplier isAuthorized = events.admitted();
+        while (true) {
+            // Only the second write after a disconnect fails. This extra write detects it before the next resets.
+            EventStreams.send(out, ": alive\n\n");
+            long began = System.nanoTime() / 1_000_000;
+            RebalanceView view = isAuthorized.getAsBoolean()
+                    ? rebalance.step(began)
+                    : rebalance.stop("the admin API has new keys or was closed");
+            EventStreams.send(out, EventStreams.event("rebalance", view));
+            if (view.status() != RebalanceStatus.RUNNING) {
+                return;
+            }
+            // A step scans the flow table. With a large table, the longer pause limits that to half of a processor.
+            Thread.sleep(Math.max(PAUSE_MS, System.nanoTime() / 1_000_000 - began));
+        }
+    }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import static io.weir.cli.CommandFailure.refuseIf;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.Rebalances;
+import io.weir.admin.Rebalances.RebalanceStatus;
+import io.weir.admin.Rebalances.RebalanceView;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
+import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.Table;
+import io.weir.model.Plural;
+import java.io.PrintWriter;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "rebalance",
+        description = {
+            "Move long-lived connections to underloaded targets",
+            "",
+            "Resets the surplus TCP connections of a proxy's overloaded targets, longest idle first. Meanwhile, new "
+                    + "connections go to the underloaded targets. Use it after adding a server, if the clients "
+                    + "reconnect by themselves. It shows its plan and asks for confirmation. Ctrl-C stops it.",
+            "",
+            "Exit codes: 0 the connections are balanced, or --dry-run; 1 refused, not confirmed, stopped, or the "
+                    + "shares were not reached; 2 there is no terminal to confirm on; 3 no node responds.",
+            "",
+            "Example: weir rebalance db --rate 10"
+        })
+final class RebalanceCommand extends NodeCommand {
+
+    /** The number of progress lines that a whole rebalance prints. */
+    private static final int PROGRESS_LINES = 5;
+
+    @Parameters(paramLabel = "PROXY", description = "The proxy's name")
+    private String proxy = "";
+
+    @Option(names = "--dry-run", description = "Only show the plan")
+    private boolean dryRun;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation")
+    private boolean yes;
+
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            description = "Resets per second (default: " + Rebalances.DEFAULT_RATE + ")")
+    private int rate = Rebalances.DEFAULT_RATE;
+
+    private long linesPrinted;
+    private int exitCode = ExitCode.FAILED;
+
+    @Override
+    void validateOptions() {
+        refuseIf(
+                rate < 1 || rate > Rebalances.MAX_RATE,
+                "--rate must be from 1 to " + Rebalances.MAX_RATE + ", not " + rate);
+    }
+
+    @Override
+    int call(NodeClient node) {
+        String path = NodeClient.path("proxies", proxy, "rebalance");
+        JsonNode answer = node.get(path);
+        RebalanceView plan = ViewReader.read(answer, RebalanceView.class);
+        if (dryRun || plan.planned() == 0) {
+            show(answer, () -> printPlan(plan, out()));
+            return ExitCode.DONE;
+        }
+        // With --json, standard output has only the result.
+        printPlan(plan, isJson() ? err() : out());
+        String connections = Plural.of(plan.planned(), "connection");
+        if (!yes
+                && !isConfirmed(
+                        "Reset up to " + connections + ", " + rate + " a second?",
+                        "nothing was reset: there is no terminal to confirm on; --yes resets up to " + connections
+                                + " without confirmation")) {
+            throw new CommandFailure(ExitCode.FAILED, "no connection was reset");
+        }
+        if (!node.stream(path + "?rate=" + rate + "&max-resets=" + plan.planned(), this::isRunning)) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "the connection to the node was lost, which ends the rebalance; --dry-run shows what is left");
+        }
+        return exitCode;
+    }
+
+    /** Prints a progress report or the result. */
+    private boolean isRunning(JsonNode event) {
+        RebalanceView view = ViewReader.read(event, RebalanceView.class);
+        if (view.status() != RebalanceStatus.RUNNING) {
+            show(event, () -> {
+                printTargets(view, "RESET", out());
+                out().println(view.message());
+            });
+            exitCode = view.status() == RebalanceStatus.BALANCED ? ExitCode.DONE : ExitCode.FAILED;
+            return false;
+        }
+        // The last line is for the wait after the last reset.
+        long linesDue = view.clients().isEmpty() && view.reset() == view.planned()
+                ? PROGRESS_LINES + 1
+                : (long) PROGRESS_LINES * view.reset() / Math.max(1, view.planned());
+        if (linesDue > linesPrinted && !isJson()) {
+            linesPrinted = linesDue;
+            out().println(view.message());
+            out().flush();
+        }
+        return true;
+    }
+
+    private void printPlan(RebalanceView plan, PrintWriter to) {
+        printTargets(plan, "TO RESET", to);
+        plan.notes().forEach(note -> to.println("note: " + note));
+        if (dryRun || plan.planned() == 0) {
+            to.println(plan.message());
+        }
+        to.flush();
+    }
+
+    private static void printTargets(RebalanceView view, String lastColumn, PrintWriter to) {
+        boolean isPlan = view.status() == RebalanceStatus.PLANNED;
+        new Table("GROUP", "TARGET", "OPEN", "SHARE", lastColumn)
+                .rows(
+                        view.targets(),
+                        target -> List.of(
+                                target.group(),
+                                target.targetId(),
+                                target.connections(),
+                                target.share(),
+                                isPlan ? target.planned() : target.reset()))
+                .print(to);
+    }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.plan;
+
+import io.weir.engine.facts.State;
+import io.weir.engine.facts.Steering;
+import io.weir.engine.plan.GroupPlan.TableDemand;
+import io.weir.engine.plan.Ids.Member;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.Proxy;
+import io.weir.policy.Imbalance;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.PrimitiveIterator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Applies {@link Steering} to lookup tables. The effective weights in the node's status do not change. */
+public final class SteeredTables {
+
+    private SteeredTables() {}
+
+    /** Returns the exact effective weights of a group without session persistence, for each of its lookup tables. */
+    public static List<Map<Endpoint, Integer>> weights(Group group, Proxy proxy, State state) {
+        WeightInputs weighing =
+                WeightInputs.of(proxy, state.desired().orElseThrow().settings());
+        GroupPlan plan = GroupPlan.of(group, proxy, weighing, weighing.order(false), state);
+        return Stream.of(plan.v4(), plan.v6())
+                .filter(demand -> !demand.isEmpty())
+                .map(SteeredTables::weights)
+                .distinct()
+                .toList();
+    }
+
+    private static Map<Endpoint, Integer> weights(TableDemand demand) {
+        return demand.members().stream()
+                .filter(member -> member.weight() > 0)
+                .collect(Collectors.toUnmodifiableMap(Member::endpoint, Member::weight));
+    }
+
+    static TableDemand applied(TableDemand demand, Steering steering) {
+        boolean isExempt = steering.byWeights().isEmpty() || demand.order() == TableOrder.BY_HOST;
+        Map<Endpoint, Integer> steered = isExempt ? null : steering.byWeights().get(weights(demand));
+        if (steered == null) {
+            return demand;
+        }
+        int[] weights = demand.members().stream()
+                .filter(member -> member.weight() > 0)
+                .mapToInt(member -> steered.getOrDefault(member.endpoint(), 0))
+                .toArray();
+        int size = Collections.max(demand.sizes());
+        PrimitiveIterator.OfInt slots =
+                IntStream.of(Imbalance.slots(weights, size)).iterator();
+        List<Member> members = demand.members().stream()
+                .map(member -> member.weight() > 0 ? new Member(member.endpoint(), slots.nextInt()) : member)
+                .toList();
+        return new TableDemand(members, List.of(size), demand.order());
+    }
+}

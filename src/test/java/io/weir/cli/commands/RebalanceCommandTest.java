@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.ExitCode;
+import io.weir.stats.TrackedFlows.TrackedFlow;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class RebalanceCommandTest extends NodeCommandFixture {
+
+    /** The targets have the weights 70 and 30, so the second one has 4 connections too many. */
+    @BeforeEach
+    void connect() {
+        rig.flows.add(21);
+        rig.flows.table.removeIf(tracked -> tracked.flow().sniRoute().isPresent());
+    }
+
+    @Test
+    void a_dry_run_prints_the_plan_and_resets_nothing() throws IOException {
+        rig.vips = Map.of();
+        assertThat(run("rebalance", "web", "--dry-run", "--yes")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualToNormalizingWhitespace("""
+                GROUP TARGET OPEN SHARE TO RESET
+                default 10.0.0.1:8080 10 14 0
+                default 10.0.0.2:8080 10 6 4
+                192.168.0.0/16 10.0.0.3:8080 0 0 0
+                would reset up to 4 connections
+                """);
+        assertThat(json("rebalance", "web", "--dry-run", "--json")
+                        .path("planned")
+                        .asInt())
+                .isEqualTo(4);
+        assertThat(rig.openConnections()).isEqualTo(20);
+    }
+
+    @Test
+    void nothing_is_reset_without_confirmation() {
+        assertThat(run("rebalance", "web")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("no terminal", "--yes");
+        services.answer = Optional.of("n");
+        assertThat(run("rebalance", "web")).isEqualTo(ExitCode.FAILED);
+        assertThat(services.asked).isEqualTo("Reset up to 4 connections, 50 a second? [y/N] ");
+        assertThat(rig.openConnections()).isEqualTo(20);
+    }
+
+    @Test
+    void a_confirmed_rebalance_prints_only_its_result_as_json_and_a_second_one_has_nothing_to_do() throws IOException {
+        rig.flows.afterEnd = flow -> rig.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));
+        services.answer = Optional.of("y");
+        assertThat(json("rebalance", "web", "--json").path("message").asText())
+                .isEqualTo("reset 4 of 4 connections; the connections are balanced");
+        services.answer = Optional.empty();
+        assertThat(run("rebalance", "web")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("nothing to reset");
+    }
+
+    @Test
+    void a_stopped_rebalance_exits_with_1() {
+        rig.flows.afterEnd = _ -> rig.vips = Map.of();
+        assertThat(run("rebalance", "web", "--yes")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("reset 2 of 4 connections; stopped, because a VIP has moved");
+    }
+
+    @Test
+    void an_unknown_proxy_and_an_invalid_rate_are_refused() {
+        assertThat(run("rebalance", "wep")).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString()).contains("the nearest known one is web");
+        assertThat(run("rebalance", "web", "--rate", "0")).isEqualTo(ExitCode.USAGE);
+    }
+}

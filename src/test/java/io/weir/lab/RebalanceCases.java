@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Settings.XdpMode;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests {@code weir rebalance} with idle clients that reconnect when they get an RST. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class RebalanceCases {
+
+    private static final String API = ":admin-api {:enabled true} ";
+    private static final String SERVER_PREFIX = "192.0.2.3";
+
+    private final Office office;
+
+    /** Each connection has its own client port, so that it cannot match the flow of an earlier one. */
+    private final AtomicInteger clientPorts = new AtomicInteger(21_000);
+
+    private List<Host> servers = List.of();
+
+    RebalanceCases(Office office) {
+        this.office = office;
+    }
+
+    @BeforeAll
+    void addServers() {
+        office.switchTo(XdpMode.NATIVE, API);
+        servers = IntStream.rangeClosed(1, 3).mapToObj(this::server).toList();
+    }
+
+    /** The server replies to the host "far" through the balancer, as NAT needs. It has the VIP for direct return. */
+    private Host server(int number) {
+        Host host = office.lab.host("pool" + number);
+        host.sysctl("net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2");
+        office.plug(host, new Office.At(SERVER_PREFIX + number, "2001:db8::3" + number));
+        host.ip(
+                "addr add " + Office.VIP.v4() + "/32 dev lo",
+                "route add default via " + Office.ROUTER.v4(),
+                "route add " + Office.FAR.v4() + " via " + Office.BALANCER.v4());
+        return host;
+    }
+
+    /**
+     * A reconnecting client returns to an old server with a probability of 2 in 4,099. Missing a share by 5 % takes 6
+     * such clients among 100, or 17 among 333, which has a probability below 1e-10.
+     */
+    @ParameterizedTest
+    @CsvSource({
+        "full-nat, maglev, 1000, 7001",
+        "full-nat, round-robin, 1000, 7002",
+        "full-nat, least-connections, 1000, 7003",
+        "nat, maglev, 300, 7004",
+        "dsr, maglev, 300, 7005"
+    })
+    void a_third_server_gets_its_share_after_a_third_of_the_connections_is_reset(
+            String mode, String algorithm, int count, int port) {
+        String vip = mode.equals("dsr") ? Office.VIP.v4() : Office.SPARE.v4();
+        String proxy =
+                ":name \"lasting%d\" :mode :%s :algorithm :%s :listen {:interfaces [\"eth0\"] :address \"%s\" :port %d}"
+                        .formatted(port, mode, algorithm, vip, port);
+        servers.forEach(server -> Backend.start(server, server.role(), port));
+        configure(proxy, 2, port);
+        try (Clients clients = new Clients(mode.equals("nat") ? office.far : office.client, vip, port)) {
+            Crowd.repeat(count, clients::connect);
+            configure(proxy, 3, port);
+            List<Long> before = sockets();
+
+            Program.End end = office.weir.command("rebalance", "lasting" + port, "--yes", "--rate", "1000");
+            assertThat(end.status()).as(end.toString()).isZero();
+            int reported = Integer.parseInt(end.output().getLast().split(" ")[1]);
+            Await.until(
+                    "the clients have reconnected, and the servers have closed the old sockets",
+                    () -> !clients.failures.isEmpty()
+                            || clients.reconnected.get() >= reported
+                                    && sockets().equals(clients.perServer()));
+            List<Long> after = sockets();
+            System.out.printf(
+                    "rebalance, %s, %s: %s before, %d resets, %s after%n",
+                    mode, algorithm, before, clients.reconnected.get(), after);
+            assertThat(clients.failures).isEmpty();
+            assertThat(clients.reconnected.get()).isEqualTo(reported).isLessThanOrEqualTo(count * 35 / 100);
+            assertThat(after).allMatch(open -> Math.abs(open - count / 3.0) <= 0.05 * count / 3);
+        }
+        Await.until("the servers have closed their sockets", () -> sockets().equals(List.of(0L, 0L, 0L)));
+    }
+
+    private void configure(String proxy, int targets, int port) {
+        String list = IntStream.rangeClosed(1, targets)
+                .mapToObj(number -> "\"" + SERVER_PREFIX + number + ":" + port + "\"")
+                .collect(Collectors.joining(" "));
+        office.weir.runOrReconfigure(office.configuration("{" + proxy + " :default-target [" + list + "]}", API));
+    }
+
+    private List<Long> sockets() {
+        return servers.stream().map(Host::established).toList();
+    }
+
+    /** Clients that send one request, and then wait silently. */
+    private final class Clients implements AutoCloseable {
+
+        /** The name of each connection's server. */
+        final Map<Conversation, String> open = new ConcurrentHashMap<>();
+
+        final AtomicInteger reconnected = new AtomicInteger();
+        final Queue<IOException> failures = new ConcurrentLinkedQueue<>();
+        private final Host host;
+        private final String vip;
+        private final int port;
+
+        Clients(Host host, String vip, int port) {
+            this.host = host;
+            this.vip = vip;
+            this.port = port;
+        }
+
+        Conversation connect() throws IOException {
+            var local = new InetSocketAddress(clientPorts.getAndIncrement());
+            var connection = (Conversation.Tcp) Conversation.tcp(host, local, vip, port, (int) Await.LONG.toMillis());
+            open.put(connection, connection.seen().server());
+            Thread.startVirtualThread(() -> reconnectAfterReset(connection));
+            return connection;
+        }
+
+        private void reconnectAfterReset(Conversation.Tcp connection) {
+            try {
+                awaitReset(connection);
+                if (open.remove(connection) != null) {
+                    connection.close();
+                    connect();
+                    reconnected.incrementAndGet();
+                }
+            } catch (IOException failed) {
+                failures.add(failed);
+            }
+        }
+
+        private static void awaitReset(Conversation.Tcp connection) throws IOException {
+            while (true) {
+                try {
+                    throw new IOException("an unexpected line: " + connection.receive());
+                } catch (SocketTimeoutException quiet) {
+                    // The connection is still open.
+                } catch (SocketException reset) {
+                    return;
+                }
+            }
+        }
+
+        List<Long> perServer() {
+            return servers.stream()
+                    .map(server ->
+                            open.values().stream().filter(server.role()::equals).count())
+                    .toList();
+        }
+
+        @Override
+        public void close() {
+            List<Conversation> all = List.copyOf(open.keySet());
+            open.clear();
+            all.forEach(Conversation::close);
+        }
+    }
+}

@@ -1,0 +1,384 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.rebalance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.admin.Rebalances.RebalanceStatus;
+import io.weir.admin.Rebalances.RebalanceTargetView;
+import io.weir.admin.Rebalances.RebalanceView;
+import io.weir.admin.Rebalances.RunningRebalance;
+import io.weir.admin.Rig;
+import io.weir.admin.StoppingRigs;
+import io.weir.config.ConfigFile;
+import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.TargetCounters;
+import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
+import io.weir.lab.Await;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HealthTrack;
+import io.weir.policy.VipRole;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.Failure;
+import io.weir.stats.TrackedFlows.TrackedFlow;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Rebalances with a real engine, an in-memory data path and a simulated clock. Target n is 10.0.0.n:8080. */
+class RebalanceTest {
+
+    private static final String THREE = ":default-target [\"10.0.0.1:8080\" \"10.0.0.2:8080\" \"10.0.0.3:8080\"]";
+    private static final int STEP_MS = 200;
+
+    @AutoClose
+    private static final StoppingRigs STOPPING = new StoppingRigs();
+
+    private final Rig rig = new Rig(Rig.OPEN, config(THREE));
+
+    /** The seed is fixed, because the tests assert bounds that hold only for most random choices. */
+    private final Random hashes = new Random(1);
+
+    private int nextPort = 1024;
+    private long nowMs;
+
+    @AfterEach
+    void stop() {
+        STOPPING.add(rig);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10_000})
+    void clients_that_reconnect_at_once_or_all_later_fill_the_new_target(int delayMs) {
+        open(500, 500, 0);
+        int[] before = table();
+        RebalanceView result = run(start(), delayMs);
+        assertThat(result.status()).isEqualTo(RebalanceStatus.BALANCED);
+        assertThat(result.reset()).isEqualTo(333);
+        assertThat(result.targets()).allMatch(target -> Math.abs(target.connections() - 333) <= 2);
+        assertThat(table()).isEqualTo(before);
+    }
+
+    @Test
+    void several_new_targets_are_filled_by_their_exact_weights() {
+        configure("""
+                :default-target [{:ip "10.0.0.1" :port 8080 :weight 1} {:ip "10.0.0.2" :port 8080 :weight 2}
+                                 {:ip "10.0.0.3" :port 8080 :weight 3} {:ip "10.0.0.4" :port 8080 :weight 1}]""");
+        rig.engine
+                .submit(new Event.StartDrain(Optional.empty(), target(4), Optional.empty()))
+                .join();
+        open(500, 100, 0, 77);
+        assertThat(plan().targets()).extracting(RebalanceTargetView::share).containsExactly(100, 200, 300);
+        assertThat(run(start(), 0).status()).isEqualTo(RebalanceStatus.BALANCED);
+        assertThat(flows(4)).as("connections of the drained target").hasSize(77);
+    }
+
+    @Test
+    void clients_that_never_reconnect_cause_no_more_resets_than_planned_and_the_steering_times_out() {
+        open(150, 150, 0);
+        int[] before = table();
+        RebalanceView result = run(start(), Integer.MAX_VALUE);
+        assertThat(result.status()).isEqualTo(RebalanceStatus.INCOMPLETE);
+        assertThat(result.message()).contains("reset 100 of 100", "100 clients did not reconnect");
+        assertThat(nowMs).isBetween(30_000L, 40_000L);
+        assertThat(table()).isEqualTo(before);
+    }
+
+    @Test
+    void the_confirmed_number_of_resets_is_not_exceeded() {
+        open(150, 150, 0);
+        RebalanceView result = run(rig.rebalancer.start("web", 50, 20), 0);
+        assertThat(result.reset()).isEqualTo(20);
+        assertThat(result.message()).contains("needs more resets than planned");
+    }
+
+    @Test
+    void new_connections_that_fill_the_gap_save_resets() {
+        open(30, 30, 0);
+        RunningRebalance rebalance = start();
+        open(0, 0, 30);
+        assertThat(run(rebalance, 0).message()).isEqualTo("reset 0 of 20 connections; the connections are balanced");
+    }
+
+    @Test
+    void the_longest_idle_connections_are_reset_first_and_a_pause_allows_no_burst() {
+        open(90, 0, 0);
+        RunningRebalance rebalance = rig.rebalancer.start("web", 10, 1000);
+        assertThat(rebalance.step(0).reset()).isZero();
+        assertThat(rebalance.step(500).reset()).isEqualTo(5);
+        assertThat(rebalance.step(20_000).reset()).isEqualTo(15);
+        assertThat(flows(1)).hasSize(75).allMatch(flow -> flow.idle().toSeconds() < 75);
+    }
+
+    @Test
+    void each_route_is_counted_separately_and_persistent_routes_and_udp_are_left_out() {
+        configure(THREE + """
+                 :source-routes [{:source "10.9.0.0/16" :targets ["10.0.0.1:8080" "10.0.0.2:8080"]}
+                                 {:source "10.9.9.0/24" :targets ["10.0.0.1:8080" "10.0.0.2:8080"] :session-persistence true}]
+                 :sni-routes [{:sni-hostname "a.test" :targets ["10.0.0.1:8080" "10.0.0.3:8080"]}]""");
+        open(10, 10, 10);
+        for (int i = 0; i < 8; i++) {
+            add("10.9.1.1", 1, Protocol.TCP, 0, Optional.empty());
+            add("10.9.9.1", 1, Protocol.TCP, 0, Optional.empty());
+            add("10.9.1.1", 3, Protocol.TCP, 0, Optional.of("a.test"));
+            add("198.51.100.1", 1, Protocol.UDP, 0, Optional.empty());
+        }
+        assertThat(plan().targets())
+                .filteredOn(target -> target.planned() > 0)
+                .containsExactly(
+                        new RebalanceTargetView("10.9.0.0/16", "10.0.0.1:8080", 8, 4, 4, 0),
+                        new RebalanceTargetView("a.test", "10.0.0.3:8080", 8, 4, 4, 0));
+        assertThat(plan().notes()).anyMatch(note -> note.contains("10.9.9.0/24 is left out"));
+    }
+
+    @Test
+    void a_connection_limit_reduces_the_plan() {
+        open(50, 50, 0);
+        rig.limits.put(index(3), 10);
+        assertThat(plan().planned()).isEqualTo(10);
+    }
+
+    @Test
+    void a_failed_target_ends_the_steering_before_the_next_step() {
+        RunningRebalance rebalance = steering();
+        rig.engine
+                .submit(new Event.ForceHealth("web", target(3), Optional.of(false)))
+                .join();
+        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(2050L, 2049L, 0L);
+        assertStopped(rebalance, "a target has failed");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "reload, configuration has changed",
+        "failover, VIP has moved",
+        "refusal, a new connection to 10.0.0.3:8080 has failed",
+        "shutdown, node is stopping"
+    })
+    void other_events_stop_the_rebalance_and_restore_the_table(String event, String message) {
+        int[] before = table();
+        RunningRebalance rebalance = steering();
+        switch (event) {
+            case "reload" -> configure(THREE + " :retries 1");
+            case "failover" -> rig.vips = Map.of("clients", new VipRole.Backup(1));
+            case "refusal" ->
+                rig.counted.failures.add(new DataPathCounts.Failures(
+                        new DataPathCounts.Place(proxyNumber(), index(3)), Failure.REFUSED, 1));
+            default -> rig.rebalancer.close();
+        }
+        assertStopped(rebalance, message);
+        assertThat(table()).isEqualTo(before);
+    }
+
+    @Test
+    void the_next_process_removes_the_steering_that_a_killed_process_left() {
+        int[] before = table();
+        steering();
+        Desired desired = rig.engine.state().desired().orElseThrow();
+        rig.engine.close();
+        assertThat(table()).isNotEqualTo(before);
+        try (Engine next = new Engine(rig.dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
+            next.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            next.submit(new Event.Apply(desired)).join();
+            assertThat(table()).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void the_status_shows_the_steering_and_a_second_rebalance_is_refused_until_the_caller_disconnects()
+            throws IOException {
+        open(500, 500, 0);
+        URI api = URI.create(rig.admin.url());
+        try (Socket caller = new Socket(api.getHost(), api.getPort())) {
+            caller.getOutputStream()
+                    .write(("POST /api/v1/proxies/web/rebalance?rate=1 HTTP/1.1\r\nHost: " + api.getAuthority()
+                                    + "\r\nContent-Length: 0\r\n\r\n")
+                            .getBytes(StandardCharsets.US_ASCII));
+            Await.until(
+                    "the status shows the steering",
+                    () -> reasons()
+                            .equals(List.of(
+                                    "rebalancing: gets almost no new connections",
+                                    "rebalancing: gets almost no new connections",
+                                    "rebalancing: preferred for new connections")));
+            var second = rig.send("POST", "/api/v1/proxies/web/rebalance", Optional.empty());
+            assertThat(second.statusCode()).isEqualTo(409);
+            assertThat(second.body()).contains("another rebalance is running");
+        }
+        Await.until(
+                "the rebalance has ended",
+                () -> rig.get("/api/v1/proxies/web/rebalance").statusCode() == 200);
+        assertThat(reasons()).containsOnly("as configured");
+        assertThat(slots(3)).isEqualTo(1366);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        ":session-persistence true, hashes the client's address",
+        ":session-persistence {:timeout-sec 60}, back to its stored server",
+        ":per-datagram true, :per-datagram"
+    })
+    void a_proxy_is_refused_if_resets_would_be_useless_or_harmful(String keys, String message) {
+        configure(THREE + " " + keys);
+        assertThatThrownBy(this::start).hasMessageContaining(message);
+    }
+
+    @Test
+    void the_plan_warns_a_pair_that_does_not_replicate_its_connections() {
+        assertThat(plan().notes()).singleElement().asString().startsWith("without :sync-conntrack");
+        rig.vips = Map.of();
+        assertThat(plan().notes()).isEmpty();
+    }
+
+    @Test
+    void a_backup_node_refuses() {
+        rig.vips = Map.of("clients", new VipRole.Backup(0));
+        assertThatThrownBy(this::plan).hasMessageContaining("this node is a backup");
+    }
+
+    @Test
+    void a_target_in_slow_start_is_not_flooded() {
+        for (var status : List.of(HealthTrack.Status.UNHEALTHY, HealthTrack.Status.HEALTHY)) {
+            rig.engine.tell(new Event.HealthChanged(Map.of(
+                    new ProxyTarget("web", target(3)), Optional.of(new Event.HealthChanged.Checked(status, "")))));
+            rig.engine.submit(new Event.ClearRateLimits()).join(); // any command waits for the earlier events
+        }
+        assertThatThrownBy(this::start).hasMessageContaining("the weight of 10.0.0.3:8080 is temporary (recovering");
+    }
+
+    private List<String> reasons() {
+        return Rig.json(rig.get("/api/v1/health/web")).path("targets").findValuesAsText("reason");
+    }
+
+    /** Starts a rebalance that steers to target 3, and has not reset anything yet. */
+    private RunningRebalance steering() {
+        open(30, 30, 0);
+        RunningRebalance rebalance = start();
+        rebalance.step(0);
+        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(1L, 1L, 4097L);
+        return rebalance;
+    }
+
+    private void assertStopped(RunningRebalance rebalance, String message) {
+        RebalanceView view = rebalance.step(1000);
+        assertThat(view.status()).isEqualTo(RebalanceStatus.STOPPED);
+        assertThat(view.message()).contains(message);
+        assertThat(rig.openConnections()).isEqualTo(60);
+    }
+
+    /** Runs a rebalance to its end. Clients that were reset reconnect through the lookup table, but not before a time. */
+    private RebalanceView run(RunningRebalance rebalance, int reconnectFromMs) {
+        for (int absent = 0; ; nowMs += STEP_MS) {
+            RebalanceView view = rebalance.step(nowMs);
+            if (view.status() != RebalanceStatus.RUNNING) {
+                return view;
+            }
+            int[] table = table();
+            for (absent += view.clients().size(); absent > 0 && nowMs >= reconnectFromMs; absent--) {
+                Endpoint chosen = rig.engine.snapshot().targets().get(table[hashes.nextInt(table.length)]);
+                add("198.51.100.1", (int) chosen.address().low() & 0xff, Protocol.TCP, 0, Optional.empty());
+            }
+        }
+    }
+
+    private RunningRebalance start() {
+        return rig.rebalancer.start("web", 50, Integer.MAX_VALUE);
+    }
+
+    private RebalanceView plan() {
+        return rig.rebalancer.plan("web");
+    }
+
+    private static String config(String keys) {
+        return "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :address \"192.0.2.80\" :port 80} " + keys
+                + "}]}";
+    }
+
+    private void configure(String keys) {
+        rig.operations.replace(ConfigFile.parse(config(keys), "web.edn"));
+    }
+
+    /** Gives each target this many connections, which have been idle for 0, 1, 2 and more seconds. */
+    private void open(int... counts) {
+        for (int i = 0; i < counts.length; i++) {
+            for (int idle = 0; idle < counts[i]; idle++) {
+                add("198.51.100.1", i + 1, Protocol.TCP, idle, Optional.empty());
+            }
+        }
+    }
+
+    private void add(String client, int target, Protocol protocol, int idleSec, Optional<String> serverName) {
+        Flow flow = new Flow(
+                new Flow.Peer(IpAddress.parse(client), nextPort++),
+                new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
+                new Flow.Peer(target(target).address(), 8080),
+                protocol,
+                Flow.State.ESTABLISHED,
+                Duration.ofSeconds(idleSec),
+                Duration.ofHours(1),
+                Optional.empty(),
+                Optional.empty(),
+                serverName);
+        rig.flows.table.add(new TrackedFlow(flow, proxyNumber(), index(target), false, Optional.empty()));
+    }
+
+    private List<Flow> flows(int target) {
+        return rig.flows.table.stream()
+                .filter(tracked -> tracked.target() == index(target))
+                .map(TrackedFlow::flow)
+                .toList();
+    }
+
+    /** The default group's lookup table in the data path. Call this only while the engine is idle. */
+    private int[] table() {
+        int group = rig.dataplane.services.values().iterator().next().group();
+        return rig.dataplane
+                .slots
+                .get(rig.dataplane.groups.get(new Image.GroupKey(group, IpAddress.Family.V4)))
+                .toArray();
+    }
+
+    private long slots(int target) {
+        int index = index(target);
+        return IntStream.of(table()).filter(slot -> slot == index).count();
+    }
+
+    private int proxyNumber() {
+        return rig.engine.snapshot().proxies().getFirst().number();
+    }
+
+    private int index(int target) {
+        return rig.engine
+                .snapshot()
+                .proxies()
+                .getFirst()
+                .targets()
+                .get(target - 1)
+                .index();
+    }
+
+    private static Endpoint target(int number) {
+        return Endpoint.of("10.0.0." + number, 8080);
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.policy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ImbalanceTest {
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            a new target gets a third            | 1 1 1 | 500 500 0   | - - -    | 0   | 166 167 -333
+            the busier target wins a tie         | 1 1 1 | 0 490 510   | - - -    | 0   | -333 157 176
+            shares follow the weights            | 3 1   | 50 50       | - -      | 0   | -25 25
+            absent clients still count           | 1 1 1 | 400 400 0   | - - -    | 100 | 100 100 -300
+            a limit caps a share                 | 1 1 1 | 500 500 0   | - - 100  | 0   | 50 50 -100
+            a capped share can fill another one  | 1 1 1 | 900 0 0     | - 100 350 | 0  | 450 -100 -350
+            a full target attracts nothing       | 1 1   | 90 10       | - 0      | 0   | 0 0
+            a group without connections is even  | 1 2   | 0 0         | - -      | 0   | 0 0
+            """)
+    void the_surplus_is_the_difference_from_the_share(
+            String name, String weights, String open, String room, int absent, String surplus) {
+        assertThat(imbalance(weights, open, room, absent).surplus()).isEqualTo(numbers(surplus));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"105 95, true", "106 94, false", "3 1, true", "4 0, false", "1 0, true"})
+    void five_percent_or_one_connection_is_tolerated(String open, boolean isBalanced) {
+        assertThat(imbalance("1 1", open, "- -", 0).isWithin(Imbalance.TOLERANCE_PERCENT))
+                .isEqualTo(isBalanced);
+    }
+
+    @Test
+    void steering_follows_the_gaps_but_keeps_the_weights_for_least_connections() {
+        Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
+        assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
+        assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
+    }
+
+    @Test
+    void resets_are_reduced_in_proportion_but_never_increased() {
+        assertThat(Imbalance.limited(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
+        assertThat(Imbalance.limited(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
+        assertThat(Imbalance.limited(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);
+    }
+
+    @Test
+    void every_target_keeps_a_slot_in_a_steered_table() {
+        assertThat(Imbalance.slots(new int[] {0, 0, 333}, 4099)).containsExactly(1, 1, 4097);
+    }
+
+    private static Imbalance imbalance(String weights, String open, String room, int absent) {
+        return new Imbalance(
+                IntStream.range(0, numbers(weights).length)
+                        .mapToObj(i -> new Imbalance.Load(numbers(weights)[i], numbers(open)[i], numbers(room)[i]))
+                        .toList(),
+                absent);
+    }
+
+    /** A dash stands for no limit. */
+    private static int[] numbers(String text) {
+        return Stream.of(text.split(" "))
+                .mapToInt(word -> word.equals("-") ? Integer.MAX_VALUE : Integer.parseInt(word))
+                .toArray();
+    }
+}
