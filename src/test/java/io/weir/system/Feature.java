@@ -125,11 +125,13 @@ enum Feature {
     /** The targets, except backups, come from files. See {@link TargetFiles}. */
     TARGET_FILES(Kind.NEWER_OPTION),
     /** Each target comes from an SRV record. */
-    TARGETS_FROM_SRV(Kind.NEWER_OPTION);
+    TARGETS_FROM_SRV(Kind.NEWER_OPTION),
+
+    REBALANCE(Kind.NEWER_EVENT);
 
     /**
-     * The kinds of features. NETWORK, SITE, NEWER_SITE, EVENT and ACCIDENT features apply to a whole scenario. The
-     * others apply to a single service.
+     * The kinds of features. NETWORK, SITE, NEWER_SITE, EVENT, NEWER_EVENT and ACCIDENT features apply to a whole
+     * scenario. The others apply to a single service.
      */
     enum Kind {
         NETWORK,
@@ -137,6 +139,9 @@ enum Feature {
         /** Like SITE, but not supported by the previous release of Weir. */
         NEWER_SITE,
         EVENT,
+
+        /** Like EVENT, but not supported by the previous release of Weir. */
+        NEWER_EVENT,
         /** A fault in a node's files or configuration revisions. */
         ACCIDENT,
         MODE,
@@ -153,7 +158,7 @@ enum Feature {
         }
 
         boolean isEvent() {
-            return this == EVENT || this == ACCIDENT;
+            return this == EVENT || this == NEWER_EVENT || this == ACCIDENT;
         }
 
         /** Whether the features of this kind are alternatives, of which exactly one must be chosen. */

@@ -12,10 +12,11 @@ import io.weir.lab.Lab;
 import io.weir.lab.Program;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.Run;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** A load balancer: its host, its process and its admin API. */
 final class Node {
@@ -228,24 +230,42 @@ final class Node {
     record Answer(int status, JsonNode body) {}
 
     Answer request(String method, String path, Map<String, ?> body) {
-        try (Socket socket = host.in(() -> {
-            Socket inside = new Socket();
-            inside.connect(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 8081));
-            return inside;
-        })) {
-            socket.setSoTimeout((int) TIMEOUT.toMillis());
-            String json = body.isEmpty() ? "" : JSON.writeValueAsString(body);
-            String target = path.replace("[", "%5B").replace("]", "%5D");
-            socket.getOutputStream()
-                    .write(("%s /api/v1/%s HTTP/1.0\r\nHost: 127.0.0.1:8081\r\nContent-Type: application/json\r\n"
-                                    + "Content-Length: %d\r\n\r\n%s")
-                            .formatted(method, target, json.length(), json)
-                            .getBytes(UTF_8));
+        try (Socket socket = send(method, path, body)) {
             String[] answer = new String(socket.getInputStream().readAllBytes(), UTF_8).split("\r\n\r\n", 2);
             return new Answer(Integer.parseInt(answer[0].split(" ")[1]), JSON.readTree(answer[1]));
         } catch (IOException failed) {
             throw new UncheckedIOException(this + ": " + method + " " + path, failed);
         }
+    }
+
+    /** Posts to a path that answers with server-sent events. Passes each event to the reader, and returns the last. */
+    JsonNode stream(String path, Consumer<JsonNode> reader) {
+        try (Socket socket = send("POST", path, Map.of())) {
+            BufferedReader lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
+            JsonNode last = JSON.missingNode();
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                if (line.startsWith("data:") || line.startsWith("{")) { // the second form is an error response
+                    last = JSON.readTree(line.substring(line.indexOf('{')));
+                    reader.accept(last);
+                }
+            }
+            return last;
+        } catch (IOException failed) {
+            throw new UncheckedIOException(this + ": POST " + path, failed);
+        }
+    }
+
+    private Socket send(String method, String path, Map<String, ?> body) throws IOException {
+        Socket socket = host.in(() -> new Socket(InetAddress.ofLiteral("127.0.0.1"), 8081));
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
+        String json = body.isEmpty() ? "" : JSON.writeValueAsString(body);
+        String target = path.replace("[", "%5B").replace("]", "%5D");
+        socket.getOutputStream()
+                .write(("%s /api/v1/%s HTTP/1.0\r\nHost: 127.0.0.1:8081\r\nContent-Type: application/json\r\n"
+                                + "Content-Length: %d\r\n\r\n%s")
+                        .formatted(method, target, json.length(), json)
+                        .getBytes(UTF_8));
+        return socket;
     }
 
     @Override

@@ -52,7 +52,9 @@ record Scenario(
                         service -> new Service(service.number(), union(service.features(), List.of(feature))));
             }
         }
-        return new Scenario(seed, features, events, services, false).withAccidents();
+        return new Scenario(seed, features, events, services, false)
+                .withAccidents()
+                .withNewerEvents();
     }
 
     /**
@@ -89,14 +91,28 @@ record Scenario(
                 .filter(accident -> features.containsAll(accident.needs()))
                 .limit(has(Feature.REVISION) ? 4 : random.nextInt(2))
                 .toList();
+        return withEvents(accidents, random);
+    }
+
+    /** Inserts events that the last Weir release does not support. Like accidents, they change nothing else. */
+    private Scenario withNewerEvents() {
+        Random random = Seed.random(Objects.hash(seed, Kind.NEWER_EVENT.name()));
+        return withEvents(
+                Kind.NEWER_EVENT.features().stream()
+                        .filter(_ -> random.nextInt(3) > 0)
+                        .toList(),
+                random);
+    }
+
+    private Scenario withEvents(List<Feature> more, Random random) {
         List<Feature> all = new ArrayList<>(events);
-        accidents.forEach(accident -> all.add(random.nextInt(all.size() + 1), accident));
+        more.forEach(event -> all.add(random.nextInt(all.size() + 1), event));
         return new Scenario(
                 seed,
-                union(features, accidents),
+                union(features, more),
                 all,
                 services.stream()
-                        .map(service -> new Service(service.number(), union(service.features(), accidents)))
+                        .map(service -> new Service(service.number(), union(service.features(), more)))
                         .toList(),
                 releasedKeysOnly);
     }
@@ -114,7 +130,8 @@ record Scenario(
     Scenario withReleasedKeysOnly() {
         return new Scenario(seed, features, events, services, true)
                 .without(Kind.NEWER_OPTION)
-                .without(Kind.NEWER_SITE);
+                .without(Kind.NEWER_SITE)
+                .without(Kind.NEWER_EVENT);
     }
 
     private Scenario without(Kind kind) {

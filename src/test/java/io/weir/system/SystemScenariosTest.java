@@ -78,7 +78,9 @@ class SystemScenariosTest {
     void injecting_file_faults_does_not_change_the_rest_of_a_scenario() {
         scenarios(50).forEach(scenario -> {
             Scenario plain = scenario.withoutAccidents();
-            assertThat(plain.events()).hasSize(3).allMatch(event -> event.kind == Feature.Kind.EVENT);
+            assertThat(plain.withReleasedKeysOnly().events())
+                    .hasSize(3)
+                    .allMatch(event -> event.kind == Feature.Kind.EVENT);
             assertThat(scenario.events()).containsSubsequence(plain.events());
             assertThat(new Configuration(plain, Version.FIRST).shared())
                     .isEqualTo(new Configuration(scenario, Version.FIRST).shared());

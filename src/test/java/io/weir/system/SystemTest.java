@@ -15,13 +15,16 @@ import static io.weir.system.Feature.IPIP;
 import static io.weir.system.Feature.IPV4;
 import static io.weir.system.Feature.KILL;
 import static io.weir.system.Feature.LARGE_DATAGRAMS;
+import static io.weir.system.Feature.LEAST_CONNECTIONS;
 import static io.weir.system.Feature.LIST_EMPTY;
 import static io.weir.system.Feature.LONG;
 import static io.weir.system.Feature.MAX_CONNECTIONS;
+import static io.weir.system.Feature.MIN_TARGETS;
 import static io.weir.system.Feature.ONE_SWITCH;
 import static io.weir.system.Feature.PER_DATAGRAM;
 import static io.weir.system.Feature.POWER_OFF;
 import static io.weir.system.Feature.PROXY_V1;
+import static io.weir.system.Feature.REBALANCE;
 import static io.weir.system.Feature.RELOAD;
 import static io.weir.system.Feature.RESET_IDLE;
 import static io.weir.system.Feature.RESET_UNHEALTHY;
@@ -61,12 +64,14 @@ class SystemTest {
             List.of(
                     Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS, RESET_IDLE),
                     Set.of(RELOAD, SERVERS_ON_NODES, CROSS_FAMILY),
+                    Set.of(REBALANCE, GUE, LEAST_CONNECTIONS),
                     Set.of(LARGE_DATAGRAMS, GUE, DUAL_STACK),
                     Set.of(LARGE_DATAGRAMS, CROSS_FAMILY),
                     Set.of(TARGET_FILES, RELOAD, STANDBY, SOURCE_ROUTE)),
             22L,
             List.of(
                     Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),
+                    Set.of(REBALANCE, FULL_NAT, MIN_TARGETS),
                     Set.of(PER_DATAGRAM, CROSS_FAMILY),
                     Set.of(TARGETS_FROM_SRV, SERVER_STOPS_LISTENING)),
             2_526_439L,

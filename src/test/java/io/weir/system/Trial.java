@@ -192,6 +192,7 @@ final class Trial {
             case SERVER_DIES, SERVER_STOPS_LISTENING -> servers.fail(event == Feature.SERVER_DIES);
             case FORCE_UNHEALTHY -> servers.forceUnhealthy();
             case DELETE_CONNECTIONS -> servers.deleteConnections();
+            case REBALANCE -> new RebalanceEvent(site, traffic).happen();
             default -> throw new IllegalArgumentException(event + " is no event");
         }
     }

@@ -287,7 +287,7 @@ class RebalanceTest {
         assertThat(rig.openConnections()).isEqualTo(60);
     }
 
-    /** Runs a rebalance to its end. Clients that were reset reconnect through the lookup table, but not before a time. */
+    /** Runs a rebalance to its end. From the given time on, reset clients reconnect through the lookup table. */
     private RebalanceView run(RunningRebalance rebalance, int reconnectFromMs) {
         for (int absent = 0; ; nowMs += STEP_MS) {
             RebalanceView view = rebalance.step(nowMs);

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.HASHED_PERSISTENCE;
+import static io.weir.system.Feature.PER_DATAGRAM;
+import static io.weir.system.Feature.STORED_PERSISTENCE;
+import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
+import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.system.Connection.Kind;
+import io.weir.system.Connection.Plan;
+import io.weir.system.History.Rule;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Unbalances the services and rebalances them. The connections that the nodes report as reset must end at both ends.
+ * The judge excuses no other connection.
+ */
+final class RebalanceEvent {
+
+    /** The number of additional long-lived connections per service. It keeps a target below its connection limit. */
+    private static final int EXTRA = 24;
+
+    /** A rebalance rightly stops when a handshake times out, for example one that an earlier event has interrupted. */
+    private static final int TRIES = 10;
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private final Site site;
+    private final History history;
+    private final Traffic traffic;
+    private final Queue<Connection> extra = new ConcurrentLinkedQueue<>();
+    private final Set<Connection> reset = ConcurrentHashMap.newKeySet();
+
+    RebalanceEvent(Site site, Traffic traffic) {
+        this.site = site;
+        this.history = site.history;
+        this.traffic = traffic;
+    }
+
+    void happen() {
+        List<Node> active = site.steering.usesAllNodes() ? site.nodes : List.of(site.steering.active());
+        for (Node node : active) {
+            for (Service service : site.scenario.services()) {
+                awaitPlanStatus(node, service, isRefused(service) ? 409 : 200);
+            }
+        }
+        // A service whose server 1 is a backup has only one server in use.
+        List<Service> services = site.scenario.services().stream()
+                .filter(service -> !isRefused(service) && !service.isBackup(1))
+                .toList();
+        unbalance(services, site.scenario.victim(Feature.REBALANCE));
+
+        History.Period ending = history.begin(Rule.MAY_END, reset::contains);
+        List<CompletableFuture<Void>> runs = services.stream()
+                .flatMap(service -> service.proxies().stream())
+                .flatMap(proxy -> active.stream()
+                        .map(node -> CompletableFuture.runAsync(
+                                () -> rebalance(node, proxy, TRIES), Thread::startVirtualThread)))
+                .toList();
+        runs.forEach(CompletableFuture::join);
+        if (reset.isEmpty() && !services.isEmpty()) {
+            throw OPERATIONS_SUCCEED.violated("no rebalance has reset a connection");
+        }
+        awaitEnd(reset::stream);
+        ending.end();
+        reset.stream()
+                .filter(one -> one.plan.kind().isLasting()
+                        && one.failure.isEmpty()
+                        && !one.finishing
+                        && !history.mayBeLost(one))
+                .findFirst()
+                .ifPresent(one -> {
+                    throw BOTH_ENDS_LEARN.violated(one + "; it was reported as reset, but its client saw no RST");
+                });
+        extra.forEach(one -> one.finishing = true);
+    }
+
+    private static boolean isRefused(Service service) {
+        return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) || service.has(PER_DATAGRAM);
+    }
+
+    /** Waits, because a node also refuses while a circuit is half-open. */
+    private static void awaitPlanStatus(Node node, Service service, int status) {
+        OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
+            Node.Answer answer = node.request("GET", "proxies/" + service.name() + "/rebalance", Map.of());
+            return Violation.unless(answer.status() == status, service.name() + ": " + node + " plans " + answer);
+        });
+    }
+
+    /** Opens many connections, and then closes those of one server. */
+    private void unbalance(List<Service> services, int server) {
+        history.log("the clients of server " + server + " leave");
+        for (Service service : services) {
+            Plan any = Stream.generate(() -> traffic.plan(service, Kind.LONG, Address.CLIENTS.getFirst()))
+                    .filter(plan -> !plan.isDenied() && plan.route() == Service.Route.DEFAULT)
+                    .findFirst()
+                    .orElseThrow();
+            for (int i = 0; i < EXTRA; i++) {
+                openLike(any);
+            }
+        }
+        OPERATIONS_SUCCEED.await(
+                TIMEOUT,
+                () -> extra.stream()
+                        .filter(one -> one.isOpenAtClient() && !one.wasServed())
+                        .map(Connection::toString)
+                        .findFirst());
+        List<Connection> leaving = history.connections()
+                .filter(one -> services.contains(one.plan.service())
+                        && one.server == server
+                        && one.plan.kind().isLasting())
+                .toList();
+        leaving.forEach(one -> one.finishing = true);
+        awaitEnd(leaving::stream);
+    }
+
+    private void openLike(Plan plan) {
+        traffic.prepare(new Plan(
+                        plan.service(),
+                        plan.proxy(),
+                        plan.port(),
+                        plan.family(),
+                        plan.client(),
+                        Kind.LONG,
+                        plan.opening(),
+                        plan.isBlocked()))
+                .ifPresent(prepared -> extra.add(prepared.start()));
+    }
+
+    private void rebalance(Node node, String proxy, int tries) {
+        List<Connection> own = new CopyOnWriteArrayList<>();
+        int[] added = {0};
+        JsonNode result = node.stream("proxies/" + proxy + "/rebalance", report -> {
+            for (JsonNode client : report.path("clients")) {
+                int port = Integer.parseInt(client.asText().replaceAll(".*:", ""));
+                Connection one = history.connection(port)
+                        .orElseThrow(
+                                () -> OPERATIONS_SUCCEED.violated(proxy + ": an unknown client was reset: " + client));
+                own.add(one);
+                reset.add(one);
+                openLike(one.plan);
+            }
+            // The node also waits for clients that have ended by themselves, or have reconnected through another node.
+            // Further clients end that wait before its timeout.
+            if (report.path("message").asText().startsWith("waiting") && !own.isEmpty() && added[0] < EXTRA) {
+                openLike(own.get(added[0]++ % own.size()).plan);
+            }
+        });
+        history.log(
+                node + " rebalances " + proxy + ": " + result.path("message").asText());
+        boolean isRepeated = result.path("status").asText().equals("stopped") && tries > 1;
+        if (!isRepeated
+                        && !List.of("balanced", "incomplete")
+                                .contains(result.path("status").asText())
+                || own.size() != result.path("reset").asInt()
+                || own.size() > result.path("planned").asInt()
+                || own.stream().anyMatch(one -> !one.plan.proxy().equals(proxy) || one.plan.kind() == Kind.UDP)) {
+            throw OPERATIONS_SUCCEED.violated(
+                    proxy + ": the rebalance has reset " + own + ", and ended with " + result);
+        }
+        if (isRepeated) {
+            rebalance(node, proxy, tries - 1);
+        }
+    }
+
+    private void awaitEnd(Supplier<Stream<Connection>> connections) {
+        BOTH_ENDS_LEARN.await(
+                TIMEOUT,
+                () -> connections
+                        .get()
+                        .filter(one -> one.isOpen() && !history.mayBeLost(one))
+                        .map(one -> one + "; it is still open at the " + (one.isOpenAtClient() ? "client" : "server"))
+                        .findFirst());
+    }
+}
