@@ -158,7 +158,7 @@ final class HaproxyPool {
         int colon = place.endsWith("]") ? -1 : place.lastIndexOf(':');
         String host = colon < 0 ? place : place.substring(0, colon);
         String port = colon < 0 ? "" : place.substring(colon + 1);
-        if (Patterns.matches(host, "|\\*|0\\.0\\.0\\.0|_.*\\._tcp\\..*")) {
+        if (Patterns.matches(host, "|\\*|0\\.0\\.0\\.0")) {
             throw new Unsupported("Weir needs the server's own address or a name with A or AAAA records; write one");
         }
         Server server = new Server(line);
@@ -175,7 +175,12 @@ final class HaproxyPool {
                 ? 0
                 : line.number(options.getOrDefault("weight", "1"));
         server.isBackup = options.containsKey("backup");
-        if (server.isNamed()) {
+        if (host.startsWith("_")) {
+            server.useSrv(host);
+            server.isOptional = true; // HAProxy looks SRV records up only after its start
+            remarks.differs(
+                    line, "Weir takes the records' weights unscaled, and uses all but the lowest priority as backups");
+        } else if (server.isNamed()) {
             initialAddress(server, options.getOrDefault("init-addr", "libc"));
         }
         server.maxConnections = line.number(options.getOrDefault("maxconn", "0"));

@@ -140,7 +140,11 @@ final class NginxUpstreams {
 
     /** Converts a server line. Its max_fails and fail_timeout become a circuit breaker, added to {@code breakers}. */
     private Server member(Directive line, Set<String> breakers) {
-        Server server = server(line, line.word(1));
+        Optional<String> service = line.from(2).stream()
+                .filter(parameter -> parameter.startsWith("service="))
+                .map(parameter -> parameter.substring("service=".length()))
+                .findFirst();
+        Server server = service.isPresent() ? new Server(line) : server(line, line.word(1));
         int maxFails = 1;
         long failTimeout = 10_000;
         for (String parameter : line.from(2)) {
@@ -153,10 +157,12 @@ final class NginxUpstreams {
                 case "slow_start=" -> draft.slowStart(line, NginxReader.millis(line, value));
                 case "backup" -> server.isBackup = true;
                 case "resolve" -> server.isOptional = server.isNamed();
-                case "down" -> {}
+                case "down", "service=" -> {}
                 default -> throw line.refusal("'" + parameter + "' is not a server parameter; is a ';' missing?");
             }
         }
+        service.ifPresent(
+                name -> server.useSrv((name.contains(".") ? name : "_" + name + "._tcp") + "." + line.word(1)));
         if (line.words.contains("down")) {
             server.weight = 0;
         }

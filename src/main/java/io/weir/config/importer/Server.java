@@ -16,6 +16,9 @@ final class Server {
     String name = "";
     /** An IP address or a DNS name. */
     String host = "";
+    /** Whether {@link #host} is the name of SRV records, which give the ports. */
+    boolean isSrv;
+
     /** The port. 0 means the port that the client connected to, plus {@link #portOffset}. */
     int port;
 
@@ -44,6 +47,13 @@ final class Server {
         }
     }
 
+    /** Makes this server stand for the targets of SRV records. The weight 100 leaves the records' weights unchanged. */
+    void useSrv(String records) {
+        setHost(records);
+        isSrv = true;
+        weight = weight == 0 ? 0 : 100;
+    }
+
     boolean isNamed() {
         return !host.contains(":") && !isNumeric(host);
     }
@@ -65,6 +75,7 @@ final class Server {
         Server copy = new Server(origin);
         copy.name = name;
         copy.host = host;
+        copy.isSrv = isSrv;
         copy.port = port;
         copy.portOffset = portOffset;
         copy.maxConnections = maxConnections;

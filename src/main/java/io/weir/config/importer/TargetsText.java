@@ -113,8 +113,8 @@ final class TargetsText {
 
     private Map<String, String> address(Server server) {
         Map<String, String> keys = new LinkedHashMap<>();
-        keys.put(server.isNamed() ? "host" : "ip", Forms.string(server.host));
-        if (port(server) != 0) {
+        keys.put(server.isSrv ? "srv" : server.isNamed() ? "host" : "ip", Forms.string(server.host));
+        if (port(server) != 0 && !server.isSrv) {
             keys.put("port", String.valueOf(port(server)));
         }
         if (server.isOptional) {
@@ -124,7 +124,7 @@ final class TargetsText {
             Map<String, String> own =
                     new LinkedHashMap<>(server.check.isEmpty() ? Map.of("type", ":none") : server.check);
             own.entrySet().removeAll(commonCheck.entrySet());
-            if (port(server) == 0 && !server.check.isEmpty() && !server.check.containsKey("port")) {
+            if (port(server) == 0 && !server.isSrv && !server.check.isEmpty() && !server.check.containsKey("port")) {
                 own.put("port", String.valueOf(ports.getFirst().first()));
             }
             if (!own.isEmpty()) {

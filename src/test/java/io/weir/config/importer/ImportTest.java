@@ -67,6 +67,9 @@ class ImportTest {
             N proxy_timeout 1h 30m; => :connection-timeout-sec 5400 :on-idle :reset
             N tcp_nodelay on; => :connection-timeout-sec 600 :on-idle :reset
             H bind 127.0.0.1:90 => :listen {:interfaces ["lo"] :address "127.0.0.1" :port 90
+            H server-template c 9 _web._tcp.example.com check => {:name "c" :srv "_web._tcp.example.com" :optional true :weight 100}
+            - upstream s { zone z 1m; server example.com service=pg resolve; }¶server { listen 80; proxy_pass s; } => {:srv "_pg._tcp.example.com" :optional true}
+            - upstream s { server example.com service=_dns._udp resolve; }¶server { listen 53 udp; proxy_pass s; } => {:srv "_dns._udp.example.com" :optional true}
             H bind :81-83,:90 => :ports [80 "81-83" 90]
             H bind ":${PORT}" => :ports [80 5432]
             H bind :$PORT => :ports [80 5432]
