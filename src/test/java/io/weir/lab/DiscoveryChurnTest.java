@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.LabTest;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Replaces 50 of 1,000 checked targets each second, always by new addresses, under traffic. It runs for five minutes, or
+ * for the seconds in the property {@code weir.churnSeconds}.
+ *
+ * <p>A removed target keeps its index and its metrics for a minute, so the figures level off only after that. A run
+ * that is too short to compare two later samples only checks that they stay below the level to expect.
+ */
+@LabTest
+@Tag("slow")
+class DiscoveryChurnTest {
+
+    private static final int SECONDS = Integer.getInteger("weir.churnSeconds", 300);
+    private static final int TARGETS = 1000;
+    private static final int CHANGED = 50;
+    private static final int SAMPLE_SECONDS = 15;
+
+    /** The first sample that is compared: the minute of the first removed targets is over, with a margin. */
+    private static final int LEVEL_SECONDS = 105;
+
+    /** Samples differ by the targets that wait to be freed. Without freeing, the figures would more than double. */
+    private static final double TOLERANCE = 1.1;
+
+    private final AtomicBoolean isRunning = new AtomicBoolean(true);
+    private final AtomicInteger served = new AtomicInteger();
+    private final Queue<String> failures = new ConcurrentLinkedQueue<>();
+
+    private record Sample(int second, long heapKb, long series, long targets) {}
+
+    @Test
+    void constant_changes_fail_no_connection_and_grow_neither_memory_nor_metrics() throws IOException {
+        try (ControlSite control = ControlSite.with(1)) {
+            Site site = control.site();
+            site.serverHost(1).ip("route add local 10.128.0.0/9 dev lo");
+            site.balancer().ip("route add 10.128.0.0/9 via " + site.serverV4(1).address());
+            Path file = site.lab().file("web.txt");
+            write(file, 0);
+            control.run(control.config("{:file \"web.txt\"}", ":health-check {}", ":metrics {:enabled true}"));
+            List<Conversation> lasting = Crowd.open(100, control::open);
+            CompletableFuture<Void> traffic =
+                    CompletableFuture.runAsync(() -> connect(control, lasting), Thread.ofPlatform()::start);
+
+            List<CompletableFuture<Sample>> samples = new ArrayList<>();
+            long began = System.nanoTime();
+            for (int second = 1; second <= SECONDS; second++) {
+                LockSupport.parkNanos(began + Duration.ofSeconds(second).toNanos() - System.nanoTime());
+                write(file, second);
+                int now = second;
+                if (second % SAMPLE_SECONDS == 0) {
+                    samples.add(CompletableFuture.supplyAsync(() -> sample(control, now), Thread.ofPlatform()::start));
+                }
+            }
+            List<Sample> taken = samples.stream().map(CompletableFuture::join).toList();
+            String newest = target(TARGETS + CHANGED * SECONDS - 1);
+            Await.until(
+                    "the last target has been checked",
+                    () -> control.console()
+                            .get("health/web")
+                            .path("targets")
+                            .valueStream()
+                            .anyMatch(row -> row.path("target-id").asText().equals(newest)
+                                    && row.path("status").asText().equals("healthy")));
+            isRunning.set(false);
+            traffic.join();
+            lasting.forEach(Conversation::close);
+
+            Proof.say(
+                    "%d s, %d targets replaced: %d connections served, %d failed",
+                    SECONDS, CHANGED * SECONDS, served.get(), failures.size());
+            assertThat(failures).isEmpty();
+            assertThat(served).hasValueGreaterThan(10 * SECONDS);
+            assertThat(control.console().get("health/web").path("targets")).hasSize(TARGETS);
+            assertThat(control.console().get("status").path("outages")).isEmpty();
+            assertLevel(taken);
+        }
+    }
+
+    private static void assertLevel(List<Sample> samples) {
+        assertThat(samples)
+                .isNotEmpty()
+                .allSatisfy(sample -> assertThat(sample.targets()).isBetween((long) TARGETS, TARGETS + CHANGED * 80L));
+        List<Sample> level = samples.stream()
+                .filter(sample -> sample.second() >= LEVEL_SECONDS)
+                .toList();
+        if (level.size() > 1) {
+            assertThat(level.getLast().heapKb())
+                    .isLessThan((long) (TOLERANCE * level.getFirst().heapKb()));
+            assertThat(level.getLast().series())
+                    .isLessThan((long) (TOLERANCE * level.getFirst().series()));
+        }
+    }
+
+    /** Opens about 100 connections a second. Each time, also uses one of those whose targets are soon removed. */
+    private void connect(ControlSite control, List<Conversation> lasting) {
+        for (int turn = 0; isRunning.get(); turn++) {
+            try (Conversation conversation = control.open()) {
+                conversation.ask();
+                lasting.get(turn % lasting.size()).ask();
+                served.incrementAndGet();
+            } catch (IOException failed) {
+                failures.add(failed.toString());
+            }
+            LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
+        }
+    }
+
+    private static Sample sample(ControlSite control, int second) {
+        // The histogram follows a full collection, and its last line has the bytes of all live objects.
+        String total = Run.shell("%s/bin/jcmd %d GC.class_histogram | tail -1"
+                .formatted(System.getProperty("java.home"), control.node().pid()));
+        List<String> series = control.site()
+                .balancer()
+                .run("curl -sSf http://127.0.0.1:9090/metrics")
+                .lines()
+                .filter(line -> !line.startsWith("#"))
+                .toList();
+        assertThat(series).contains("lb_discovered_targets{proxy_name=\"web\",source=\"file:web.txt\"} " + TARGETS);
+        Sample sample = new Sample(
+                second,
+                Long.parseLong(total.strip().replaceFirst(".* ", "")) >> 10,
+                series.size(),
+                series.stream()
+                        .filter(line -> line.startsWith("lb_connections_active{"))
+                        .count());
+        Proof.say(
+                "after %3d s: %d kB of live heap, %d metric series, %d targets with counters",
+                second, sample.heapKb(), sample.series(), sample.targets());
+        return sample;
+    }
+
+    private static String target(int number) {
+        return "10.%d.%d.%d:%d".formatted(128 + (number >> 16), number >> 8 & 255, number & 255, Site.SERVER_PORT);
+    }
+
+    private static void write(Path file, int second) throws IOException {
+        String text = IntStream.range(CHANGED * second, CHANGED * second + TARGETS)
+                .mapToObj(number -> target(number) + "\n")
+                .collect(Collectors.joining());
+        Files.move(Files.writeString(file.resolveSibling("next"), text), file, StandardCopyOption.ATOMIC_MOVE);
+    }
+}
