@@ -65,6 +65,8 @@ import io.weir.stats.FlowStream;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -187,6 +189,7 @@ public final class Node implements AutoCloseable {
         Optional<FlowStream.Observer> replication = clusterService.flatMap(ClusterService::observer);
         this.statistics = resources.add(
                 new FlowStatistics(dataplane.events(), names, failures, replication), FlowStatistics::close);
+        scheduler.every("latencies", Duration.ofSeconds(10), this::forgetRemovedTargets);
         EndpointProbes.start(scheduler, statistics.stream());
         this.connections = new TrackedConnections(dataplane, names);
         KernelInspection inspection = resources.add(dataplane.inspection(names), KernelInspection::close);
@@ -254,6 +257,11 @@ public final class Node implements AutoCloseable {
                 .add(new HostWatch(engine, HostView.ofKernel(), onChange), HostWatch::close)
                 .onAddressChange(dataplane::writeOwnAddresses)
                 .start(fixedTargets);
+    }
+
+    /** Discards the histograms of removed targets. A scrape does that too, but there may never be one. */
+    private void forgetRemovedTargets() {
+        statistics.latencies().keep(new HashSet<>(engine.snapshot().targets().values()));
     }
 
     /** Applies the settings that the engine does not handle: the access log and keepalived's notify FIFO. */

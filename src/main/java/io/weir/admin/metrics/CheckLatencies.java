@@ -25,9 +25,14 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
+    /** Discards the histograms of all other targets. Without this, only a scrape would discard them. */
+    public void keep(Set<ProxyTarget> present) {
+        targets.keySet().retainAll(present);
+    }
+
     /** Visits the histograms of the targets in {@code present}, in its order. Discards those of all other targets. */
     void forEach(Set<ProxyTarget> present, BiConsumer<ProxyTarget, Histogram> visitor) {
-        targets.keySet().retainAll(present);
+        keep(present);
         present.forEach(
                 target -> Optional.ofNullable(targets.get(target)).ifPresent(times -> visitor.accept(target, times)));
     }

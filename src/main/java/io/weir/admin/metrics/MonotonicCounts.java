@@ -18,7 +18,7 @@ import java.util.Objects;
 final class MonotonicCounts<K, S> {
 
     /** The number of removed targets or proxies whose counts are remembered, in case they are added again. */
-    private static final int REMEMBERED = 16_384;
+    private static final int REMEMBERED = 1_024;
 
     private final int numbers;
     private final Map<K, Account<S>> accounts = new LinkedHashMap<>();

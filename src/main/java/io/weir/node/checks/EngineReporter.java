@@ -11,11 +11,10 @@ import io.weir.policy.HealthTrack.Status;
 import io.weir.probe.CheckError;
 import io.weir.probe.CheckResult;
 import io.weir.probe.HealthProber;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 final class EngineReporter implements HealthProber.Sink {
 
@@ -24,8 +23,8 @@ final class EngineReporter implements HealthProber.Sink {
 
     private final Engine engine;
     private final CheckLatencies latencies;
-    private final Map<ProxyTarget, Checked> lastFailures = new HashMap<>();
-    private final Set<ProxyTarget> reportedUnhealthy = new HashSet<>();
+    private final Map<ProxyTarget, Checked> lastFailures = new ConcurrentHashMap<>();
+    private final Set<ProxyTarget> reportedUnhealthy = ConcurrentHashMap.newKeySet();
 
     EngineReporter(Engine engine, CheckLatencies latencies) {
         this.engine = engine;
@@ -77,6 +76,13 @@ final class EngineReporter implements HealthProber.Sink {
                     new Checked(Status.UNHEALTHY, engine.state().checks().error(target));
             report(target, lastFailures.getOrDefault(target, restored));
         }
+    }
+
+    /** Forgets all other targets. Discovered targets may never return. */
+    void keep(Set<ProxyTarget> known) {
+        latencies.keep(known);
+        lastFailures.keySet().retainAll(known);
+        reportedUnhealthy.retainAll(known);
     }
 
     private void report(ProxyTarget target, Checked result) {

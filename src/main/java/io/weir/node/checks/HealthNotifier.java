@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,9 @@ public final class HealthNotifier {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    /** With more unhealthy targets than this, removed ones are forgotten, so their return as healthy is not reported. */
+    private static final int REMEMBERED = 1_024;
 
     private final Engine engine;
     private final ProcessReaper reaper;
@@ -65,6 +69,11 @@ public final class HealthNotifier {
     public void notifyChanges() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
         State state = engine.state();
+        if (down.size() > REMEMBERED) {
+            down.retainAll(seen.proxies().stream()
+                    .flatMap(Snapshot.ProxyStatus::proxyTargets)
+                    .collect(Collectors.toSet()));
+        }
         for (Snapshot.ProxyStatus status : seen.proxies()) {
             if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
                 for (ProxyTarget target : status.proxyTargets().toList()) {

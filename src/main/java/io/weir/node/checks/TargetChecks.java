@@ -45,6 +45,7 @@ final class TargetChecks implements AutoCloseable {
     private final Engine engine;
     private final HealthChecks checks;
     final CheckLatencies latencies = new CheckLatencies();
+    private final EngineReporter reporter;
     final HealthProber prober;
 
     /** The checks of all configured targets, including those that peers run. */
@@ -73,7 +74,8 @@ final class TargetChecks implements AutoCloseable {
         this.checks = new HealthChecks(
                 dsrRouter,
                 () -> engine.snapshot().settings().map(Settings::commands).orElse(Map.of()));
-        this.prober = new HealthProber(new EngineReporter(engine, latencies), checks);
+        this.reporter = new EngineReporter(engine, latencies);
+        this.prober = new HealthProber(reporter, checks);
     }
 
     /**
@@ -175,6 +177,9 @@ final class TargetChecks implements AutoCloseable {
         configured = probes;
         former = Set.copyOf(absent);
         if (!dropped.isEmpty()) {
+            Set<ProxyTarget> known = new HashSet<>(probes.keySet());
+            known.addAll(absent);
+            reporter.keep(known);
             engine.tell(new Event.HealthChanged(
                     dropped.stream().collect(Collectors.toMap(target -> target, _ -> Optional.empty()))));
         }

@@ -43,9 +43,9 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void values_are_remembered_only_for_the_last_16384_removed_metrics() {
+    void values_are_remembered_only_for_the_last_1024_removed_metrics() {
         settle(Map.of(1, row(5, 50)));
-        for (int i = 0; i <= 16_384; i++) {
+        for (int i = 0; i <= 1_024; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));
         }
         counts.settle(Map.of());

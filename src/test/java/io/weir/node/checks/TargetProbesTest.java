@@ -49,6 +49,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -282,6 +283,19 @@ class TargetProbesTest {
 
         records.put("late.test", List.of("10.0.0.9"));
         await(() -> weights().equals(List.of(60, 40)));
+    }
+
+    @Test
+    void the_check_latencies_of_a_removed_target_are_discarded_without_a_scrape() throws Exception {
+        start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
+        Map<?, ?> latencies = assertThat(probes.latencies())
+                .extracting("targets", InstanceOfAssertFactories.MAP)
+                .hasSize(2)
+                .actual();
+
+        loadBalancer.apply(config(true, target(LIVE, 100, "")));
+
+        await(() -> latencies.size() == 1);
     }
 
     private void start(Desired desired) {
