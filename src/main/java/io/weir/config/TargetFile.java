@@ -23,12 +23,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Reads a file of targets: the JSON of Prometheus's file-based discovery, or one {@code host:port} on each line. Errors
@@ -137,17 +137,16 @@ public final class TargetFile {
     }
 
     /**
-     * Whether the last target's port may be the start of a longer one, as 80 is of 8080. Many programs write no final
-     * newline, so a port is trusted if the file's other targets, present or previous, use it and no such longer one.
+     * Whether the last target's port is the start of a port that another target uses or has used, as 80 is of 8080.
+     * Many programs write no final newline, so its absence alone is no reason to refuse a file.
      */
     private boolean mayBeCut(Set<Integer> knownPorts) {
-        int last = targets.getLast().destination().port();
-        Set<Integer> others = new HashSet<>(knownPorts);
-        targets.subList(0, targets.size() - 1)
-                .forEach(target -> others.add(target.destination().port()));
-        return last * 10 <= PortRange.MAX_PORT && !others.isEmpty() && !others.contains(last)
-                || others.stream()
-                        .anyMatch(port -> port != last && port.toString().startsWith(Integer.toString(last)));
+        String last = String.valueOf(targets.getLast().destination().port());
+        return Stream.concat(
+                        knownPorts.stream(),
+                        targets.stream().map(target -> target.destination().port()))
+                .map(String::valueOf)
+                .anyMatch(port -> port.length() > last.length() && port.startsWith(last));
     }
 
     private void readJson(String text) throws InvalidFileException {
@@ -162,7 +161,9 @@ public final class TargetFile {
             int line = malformed instanceof JsonProcessingException at && at.getLocation() != null
                     ? at.getLocation().getLineNr()
                     : 1;
-            throw invalid(line, "is not valid JSON, or is cut short: write a temporary file, and then rename it");
+            throw invalid(
+                    line,
+                    "is not valid JSON, or is cut short: correct it, and replace the file only by renaming a complete one");
         }
     }
 

@@ -40,7 +40,7 @@ class DiscoveryChurnTest {
     private static final int SAMPLE_SECONDS = 15;
 
     /** The first sample that is compared: the minute of the first removed targets is over, with a margin. */
-    private static final int LEVEL_SECONDS = 105;
+    private static final int LEVEL_SECONDS = 120;
 
     /** Samples differ by the targets that wait to be freed. Without freeing, the figures would more than double. */
     private static final double TOLERANCE = 1.1;

@@ -7,6 +7,7 @@ import io.weir.engine.facts.Listing.Member;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.IpAddress;
+import io.weir.model.Plural;
 import io.weir.model.TargetSource;
 import io.weir.node.discovery.Entries.Entry;
 import io.weir.probe.NameResolver;
@@ -17,17 +18,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Follows one source. Whatever fails, the last good list stays. Times are in milliseconds. Not thread-safe. */
 final class WatchedSource {
@@ -35,6 +40,7 @@ final class WatchedSource {
     /** How long a removed target keeps its drain. A registry may drop a server while that server restarts. */
     static final long FORMER_MS = Duration.ofMinutes(15).toMillis();
 
+    private static final Logger LOG = LoggerFactory.getLogger(WatchedSource.class);
     private static final long RETRY_MS = 5_000;
 
     final TargetSource source;
@@ -234,7 +240,20 @@ final class WatchedSource {
     }
 
     private void use(List<Member> next, long now) {
-        members().forEach(member -> removedAt.put(member.endpoint(), now));
+        Set<Endpoint> gone = members().map(Member::endpoint).collect(Collectors.toCollection(HashSet::new));
+        long added = next.stream()
+                .filter(member -> !gone.contains(member.endpoint()))
+                .count();
+        next.forEach(member -> gone.remove(member.endpoint()));
+        if (added > 0 || !gone.isEmpty()) {
+            LOG.info(
+                    "{} lists {}: {} added, {} removed",
+                    source.text(),
+                    Plural.of(next.size(), "target"),
+                    added,
+                    gone.size());
+        }
+        gone.forEach(endpoint -> removedAt.put(endpoint, now));
         next.forEach(member -> removedAt.remove(member.endpoint()));
         while (removedAt.size() > Group.MAX_TARGETS) {
             removedAt.pollFirstEntry();
