@@ -138,6 +138,10 @@ abstract class DiscoveryCases {
     void stopDns() {
         dns.ifPresent(Program::stop);
         dns = Optional.empty();
+        // A child that serves a TCP connection holds the port a little longer.
+        Await.until(
+                "port 53 is free",
+                () -> control.site().balancer().run("ss -Hlntu sport = :53").isBlank());
     }
 
     private String answer() throws IOException {

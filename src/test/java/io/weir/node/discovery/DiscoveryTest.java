@@ -123,6 +123,7 @@ class DiscoveryTest {
             dns.serve("1 7 80 a. 10.0.0.1, 1 7 80 b.");
             clock.addAndGet(30_000);
             Await.until("the lookups have failed", () -> !discovery.outages().isEmpty());
+            discovery.poll(); // waits for the poll that is still reporting
 
             assertThat(text(discovery.listings().get(SRV)))
                     .isEqualTo("10.0.0.1:80=7/0 10.0.0.2:80=7/0 [2001:db8::1]:80=7/0");
