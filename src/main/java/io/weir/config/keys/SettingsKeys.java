@@ -156,7 +156,7 @@ public final class SettingsKeys {
                         .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),
                 keys.key(
                                 "recovery-step-sec",
-                                "seconds for each step, while a recovered target gets 25, 50, 75, then 100 % of its weight")
+                                "seconds for each step, while a recovered or newly discovered target gets 25, 50, 75, then 100 % of its weight")
                         .optional(Kind.seconds(0, 3600), HealthChecks::recoveryStep));
     }
 
