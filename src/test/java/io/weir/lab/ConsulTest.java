@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests SRV discovery against a real Consul. By default, Consul drops the records that do not fit into a UDP answer, a
+ * different random set each time, and does not mark the answer as truncated.
+ */
+@LabTest
+@Tag("slow")
+class ConsulTest {
+
+    /** More than fit into the largest usual UDP answer, of 4,096 bytes. */
+    private static final int INSTANCES = 120;
+
+    /** Cycles of round robin in each count. A single cycle could miss an instance that Weir wrongly keeps. */
+    private static final int CYCLES = 2;
+
+    private static final String SERVER = "10.80.1.2";
+    private static final int FIRST_PORT = 9000;
+
+    private final Site site = Site.twoArm(1, Site.Frames.OFFLOADED);
+    private final Host balancer = site.balancer();
+
+    /** The weight of each instance that should get connections. */
+    private final SortedMap<String, Integer> weights = new TreeMap<>();
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    @ParameterizedTest(name = "behind dnsmasq: {0}")
+    @ValueSource(booleans = {false, true})
+    void clients_reach_exactly_the_passing_instances_of_a_consul_service(boolean behindDnsmasq) throws Exception {
+        int dnsPort = behindDnsmasq ? 8600 : 53;
+        Consul consul = Consul.start(balancer, dnsPort, "");
+        if (behindDnsmasq) {
+            Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#" + dnsPort);
+        }
+        // Without EDNS, Consul names only three instances.
+        add(consul, 0, 5);
+        assertIncomplete(dnsPort, "+noedns");
+        Program node = startNode();
+        assertSteadyShares(consul, "five instances");
+
+        add(consul, 5, INSTANCES);
+        assertIncomplete(dnsPort, "+bufsize=4096");
+        assertSteadyShares(consul, "all instances");
+
+        register(consul, 7, 20);
+        assertSteadyShares(consul, "one instance with the weight 20");
+        consul.check(name(7), "warn");
+        weights.put(name(7), 1);
+        assertSteadyShares(consul, "its weight for warnings");
+
+        try (Conversation lasting = connect()) {
+            String failing = lasting.ask();
+            consul.check(failing, "fail");
+            weights.remove(failing);
+            assertSteadyShares(consul, "one instance fails its check");
+            assertThat(lasting.ask()).isEqualTo(failing);
+            consul.check(failing, "pass");
+            weights.put(failing, 1);
+            assertSteadyShares(consul, "it passes again");
+        }
+
+        for (int number = 2; number < INSTANCES; number++) {
+            consul.deregister(name(number));
+            weights.remove(name(number));
+        }
+        assertSteadyShares(consul, "all but two are deregistered");
+        consul.deregister(name(1));
+        weights.remove(name(1));
+        assertSteadyShares(consul, "one is left");
+
+        // Consul answers NXDOMAIN for a service without instances, which Weir treats as a failed lookup.
+        consul.deregister(name(0));
+        node.await(line -> line.contains("discovery_failed"));
+        assertSteadyShares(consul, "the last instance stays in use");
+    }
+
+    /** The answer has three records and is small, so only the TC flag can show that it is incomplete. */
+    @Test
+    void enable_truncate_keeps_all_instances_behind_a_forwarder_that_asks_for_512_bytes() {
+        Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
+        Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
+        add(consul, 0, 5);
+        startNode();
+        assertSteadyShares(consul, "five instances");
+    }
+
+    private Program startNode() {
+        Weir weir = new Weir(balancer, "weir");
+        // Weir has no health check here, so only Consul can take an instance out.
+        weir.write("""
+                {:proxies [{:name "web" :listen {:address "%s" :port %d} :algorithm :round-robin
+                            :default-target {:srv "%s" :dns-refresh-seconds 1}}]
+                 :settings {:pin-path "%s"}}
+                """.formatted(Site.VIP_V4, Site.PORT, Consul.SERVICE, weir.pins()));
+        String mount =
+                "mount --bind " + site.lab().write("resolv.conf", "nameserver 127.0.0.1\n") + " /etc/resolv.conf";
+        Program node = weir.start(
+                List.of("unshare", "-m", "sh", "-ec", mount + "; exec \"$@\"", "sh"),
+                "run",
+                "-c",
+                site.lab().file("weir.edn").toString());
+        node.await(line -> line.contains(" ready: "));
+        return node;
+    }
+
+    private void add(Consul consul, int from, int to) {
+        for (int number = from; number < to; number++) {
+            Backend.start(site.serverHost(1), name(number), FIRST_PORT + number);
+            register(consul, number, 1);
+        }
+    }
+
+    private void register(Consul consul, int number, int weight) {
+        consul.register(name(number), SERVER, FIRST_PORT + number, weight);
+        weights.put(name(number), weight);
+    }
+
+    private static String name(int number) {
+        return "instance" + number;
+    }
+
+    /** Checks the test's premise: the UDP answer lacks instances, and its TC flag is not set. */
+    private void assertIncomplete(int dnsPort, String option) {
+        String dig = "dig @127.0.0.1 -p %d +ignore %s SRV ".formatted(dnsPort, Consul.SERVICE);
+        Await.until(
+                "Consul names all instances over TCP",
+                () -> balancer.run(dig + "+tcp +short").lines().count() == weights.size());
+        long records = balancer.run(dig + option + " +short").lines().count();
+        Proof.say("dig %s gets %d of %d records", option, records, weights.size());
+        assertThat(records).isBetween(1L, weights.size() - 1L);
+        assertThat(balancer.run(dig + option)).contains("flags: qr aa rd;");
+    }
+
+    /** Waits until the clients' connections follow the weights, and checks that further lookups do not change that. */
+    private void assertSteadyShares(Consul consul, String stage) {
+        SortedMap<String, Integer> wanted = new TreeMap<>(weights);
+        wanted.replaceAll((_, weight) -> CYCLES * weight);
+        AtomicReference<Map<String, Integer>> last = new AtomicReference<>();
+        Await.present(() -> stage + ": " + wanted + ", but last " + last.get(), Await.LONG, () -> {
+            last.set(oneRound());
+            return Optional.ofNullable(last.get()).filter(wanted::equals);
+        });
+        for (int round = 0; round < 3; round++) {
+            // One lookup is at most two queries, by UDP and then by TCP.
+            long later = consul.lookups() + 2;
+            Await.until("Weir has asked again", () -> consul.lookups() >= later);
+            assertThat(oneRound()).as(stage).isEqualTo(wanted);
+        }
+        Proof.say("%s: clients reach %d instances by their weights", stage, wanted.size());
+    }
+
+    /** Opens the connections of {@link #CYCLES} cycles of round robin, and counts them by instance. */
+    private Map<String, Integer> oneRound() {
+        SortedMap<String, Integer> reached = new TreeMap<>();
+        int connections =
+                CYCLES * weights.values().stream().mapToInt(Integer::intValue).sum();
+        for (int i = 0; i < connections; i++) {
+            try (Conversation conversation = connect()) {
+                reached.merge(conversation.ask(), 1, Integer::sum);
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        }
+        return reached;
+    }
+
+    private Conversation connect() throws IOException {
+        return Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
+    }
+}
