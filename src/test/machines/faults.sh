@@ -18,7 +18,7 @@ declare -A SIGNS=(
 office() {
     local number
     debian_root "$SUITE" "$ROOT_OF_MACHINES"
-    add_haproxy
+    add_package haproxy haproxy
     mkdir "$SHARED/home"
     cp "$1" "$SHARED/home/weir_1.deb"
     network

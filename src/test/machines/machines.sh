@@ -33,10 +33,10 @@ debian_root() {
     touch "$root/.complete"
 }
 
-# Installs HAProxy in the root file system of all machines, with its service disabled.
-add_haproxy() {
-    [[ -e $ROOT_OF_MACHINES/usr/sbin/haproxy ]] || chroot "$ROOT_OF_MACHINES" sh -ec \
-        'DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends haproxy; systemctl disable -q haproxy' >/dev/null
+# add_package PACKAGE SERVICE installs a package in the root file system of all machines, with its service disabled.
+add_package() {
+    [[ -e $ROOT_OF_MACHINES/lib/systemd/system/$2.service ]] || chroot "$ROOT_OF_MACHINES" sh -ec \
+        "DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $1; systemctl disable -q $2" >/dev/null
 }
 
 network() {
@@ -98,7 +98,7 @@ in_machine() {
     local name=$1 leader
     shift
     leader=$(leader "$name") && [[ -n $leader ]] || return 1
-    nsenter --target "$leader" --all -- env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 \
+    nsenter --target "$leader" --all -- env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 \
         DEBIAN_FRONTEND=noninteractive "$@"
 }
 

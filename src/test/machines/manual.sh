@@ -15,12 +15,16 @@ type_on() {
         # shellcheck disable=SC2016 # The machine's shell expands them.
         in_machine "$host" env EDITOR="${EDIT:-sed -i s/8080/80/}" bash -ec '
             cd /shared/home
-            sudo() { case "$1 $2" in "apt install" | "weir setup" | "weir edit" | "weir apply") "$@" --yes ;; *) "$@" ;; esac; }
+            sudo() { case "$1 $2" in "apt install" | "weir setup" | "weir edit" | "weir apply" | "weir rebalance") "$@" --yes ;;
+                *) if [[ $3 == --delete ]]; then "$@" --yes; else "$@"; fi ;; esac; }
             '"$2" >>"$OUTPUT" 2>&1 </dev/null || fail "on $host: $2"
     done
 }
 
-# follow PAGE N runs the page's Nth block.
+# block PAGE LANGUAGE N prints the page's Nth block in that language.
+block() { awk -v fence="\`\`\`$2" -v n="$3" '/^```/ { inside = $0 == fence && ++seen == n; next } inside' "docs/$1.md"; }
+
+# follow PAGE N runs the page's Nth sh block.
 follow() {
     local line hosts
     : >"$OUTPUT"
@@ -32,16 +36,17 @@ follow() {
         "# on a client") hosts=client ;;
         "# on "*) hosts=${line#"# on "} ;;
         *TOKEN*) type_on "$hosts" "${line/TOKEN/$(sed -n 's/.*--token //p' "$OUTPUT" | tail -n 1)}" ;;
-        *"weir doctor" | *"weir cluster" | *"weir cluster sync" | *"weir cluster forget "* | *weir-ready | curl*) await_command "$hosts" "$line" ;;
+        *"weir doctor" | *"weir cluster" | *"weir cluster sync" | *"weir cluster forget "* | *weir-ready | curl* | *"weir rebalance "*)
+            await_command "$hosts" "$line" ;;
         *) type_on "$hosts" "$line" ;;
         esac
-    done < <(awk -v n="$2" '/^```/ { inside = $0 == "```sh" && ++seen == n; next } inside' "docs/$1.md")
+    done < <(block "$1" sh "$2")
     followed+=("$1 $2")
     printf '%4d s  %s.md, block %s\n' "$SECONDS" "$1" "$2"
 }
 
 # Retries a command until it succeeds. A reader needs a few seconds to type it, and in that time keepalived elects a master and the peers
-# connect.
+# connect. A rebalance is refused until a slow start has ended.
 await_command() {
     local status=0
     await "$2 succeeds" attempt "$@" || status=$?

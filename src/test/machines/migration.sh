@@ -73,7 +73,7 @@ verify_traffic() {
 
 clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
-add_haproxy
+add_package haproxy haproxy
 mkdir "$SHARED/home"
 cp "$PACKAGE" "$SHARED/home/weir_1.deb"
 network

@@ -63,7 +63,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** This line limit applies to the step-by-step guides. {@code src/test/machines/guides.sh} runs their commands. */
+    /** This line limit applies to the step-by-step guides. The scripts in {@code src/test/machines} run their commands. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -71,6 +71,7 @@ final class ManualTest {
                 "getting-started",
                 "moving",
                 "moving-a-pair",
+                "kubernetes",
                 "changes",
                 "recovery",
                 "troubleshooting",
