@@ -63,8 +63,7 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
                         + (proxy.listen().hasPorts()
                                 ? "leave its :port out"
                                 : "write :port " + proxy.listen().portsText())));
-        if (proxy.listen().hasPorts()
-                && proxy.names().anyMatch(name -> TargetSource.of(name).isPresent())) {
+        if (proxy.listen().hasPorts() && TargetSource.isUsedBy(proxy)) {
             found.add(
                     "in :mode :dsr the port is not translated, but discovered targets have one port each: listen on one port");
         }

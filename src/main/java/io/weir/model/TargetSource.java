@@ -54,6 +54,10 @@ public record TargetSource(Kind kind, String location) {
         return destination instanceof Destination.Named named ? parse(named.host()) : Optional.empty();
     }
 
+    public static boolean isUsedBy(Proxy proxy) {
+        return proxy.names().anyMatch(name -> of(name).isPresent());
+    }
+
     /** Returns the paths of the files among these targets, as configured. */
     public static Stream<String> files(Stream<Target> targets) {
         return targets.flatMap(target -> of(target.destination()).stream())

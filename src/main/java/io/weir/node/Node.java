@@ -20,6 +20,7 @@ import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.Purpose;
+import io.weir.engine.facts.Event;
 import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
@@ -65,7 +66,6 @@ import io.weir.stats.FlowStream;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -172,7 +172,7 @@ public final class Node implements AutoCloseable {
         watchNetwork(desired);
         DnsResolver resolver = new DnsResolver();
         this.discovery =
-                new Discovery(engine::tell, resolver, file, StateDirectory.file("discovered", pinPath), engine::now);
+                new Discovery(this::discovered, resolver, file, StateDirectory.file("discovered", pinPath), engine::now);
         this.probes = resources.add(
                 new TargetProbes(
                         engine,
@@ -189,7 +189,6 @@ public final class Node implements AutoCloseable {
         Optional<FlowStream.Observer> replication = clusterService.flatMap(ClusterService::observer);
         this.statistics = resources.add(
                 new FlowStatistics(dataplane.events(), names, failures, replication), FlowStatistics::close);
-        scheduler.every("latencies", Duration.ofSeconds(10), this::forgetRemovedTargets);
         EndpointProbes.start(scheduler, statistics.stream());
         this.connections = new TrackedConnections(dataplane, names);
         KernelInspection inspection = resources.add(dataplane.inspection(names), KernelInspection::close);
@@ -259,8 +258,9 @@ public final class Node implements AutoCloseable {
                 .start(fixedTargets);
     }
 
-    /** Discards the histograms of removed targets. A scrape does that too, but there may never be one. */
-    private void forgetRemovedTargets() {
+    /** Reports new lists, and discards the histograms of removed targets. A scrape does too, but there may be none. */
+    private void discovered(Event.Discovered lists) {
+        engine.tell(lists);
         statistics.latencies().keep(new HashSet<>(engine.snapshot().targets().values()));
     }
 

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
  * Keeps published counters from decreasing. The data path keeps a target's counters in an array slot, and they restart
@@ -18,11 +19,15 @@ import java.util.Objects;
 final class MonotonicCounts<K, S> {
 
     /** The number of removed targets or proxies whose counts are remembered, in case they are added again. */
-    private static final int REMEMBERED = 1_024;
+    private static final int REMEMBERED = 16_384;
+
+    /** The same for discovered targets. Most of them never return, and they must not displace configured ones. */
+    private static final int REMEMBERED_DISCOVERED = 1_024;
 
     private final int numbers;
     private final Map<K, Account<S>> accounts = new LinkedHashMap<>();
     private final LinkedHashMap<K, long[]> gone = new LinkedHashMap<>();
+    private final LinkedHashMap<K, long[]> goneDiscovered = new LinkedHashMap<>();
 
     /** @param numbers the number of counters that each key has */
     MonotonicCounts(int numbers) {
@@ -37,6 +42,9 @@ final class MonotonicCounts<K, S> {
 
         /** The counter values from the previous scrape, for each data path slot that is still in use. */
         private Map<S, long[]> last = Map.of();
+
+        /** Stays true after the removal, because a removed target is still listed while it has connections. */
+        private boolean wasConfigured;
 
         Account(long[] carried) {
             this.carried = carried;
@@ -62,31 +70,44 @@ final class MonotonicCounts<K, S> {
         }
     }
 
+    Map<K, long[]> settle(Map<K, Map<S, long[]>> now) {
+        return settle(now, _ -> true);
+    }
+
     /**
      * Converts the data path's current counter values into values that never decrease.
      *
      * @param now the current values, by key and by data path slot
+     * @param isConfigured false for a key that may belong to a discovered target
      * @return the values to publish for each key
      */
-    Map<K, long[]> settle(Map<K, Map<S, long[]>> now) {
+    Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {
         Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
-        now.forEach((key, rows) ->
-                shown.put(key, accounts.computeIfAbsent(key, this::open).update(rows)));
+        now.forEach((key, rows) -> {
+            Account<S> account = accounts.computeIfAbsent(key, this::open);
+            account.wasConfigured |= isConfigured.test(key);
+            shown.put(key, account.update(rows));
+        });
         if (accounts.size() > now.size()) {
             List<K> ended = accounts.keySet().stream()
                     .filter(key -> !now.containsKey(key))
                     .toList();
-            ended.forEach(key ->
-                    gone.put(key, Objects.requireNonNull(accounts.remove(key)).sum()));
+            for (K key : ended) {
+                Account<S> account = Objects.requireNonNull(accounts.remove(key));
+                (account.wasConfigured ? gone : goneDiscovered).put(key, account.sum());
+            }
         }
         while (gone.size() > REMEMBERED) {
             gone.pollFirstEntry();
+        }
+        while (goneDiscovered.size() > REMEMBERED_DISCOVERED) {
+            goneDiscovered.pollFirstEntry();
         }
         return shown;
     }
 
     private Account<S> open(K key) {
-        long[] before = gone.remove(key);
+        long[] before = (gone.containsKey(key) ? gone : goneDiscovered).remove(key);
         return new Account<>(before == null ? new long[numbers] : before);
     }
 

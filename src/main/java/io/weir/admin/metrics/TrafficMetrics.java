@@ -5,6 +5,7 @@ import io.weir.admin.metrics.MetricFamily.Page;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
+import io.weir.model.TargetSource;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.DataPathCounts.Connections;
 import io.weir.stats.DataPathCounts.Place;
@@ -19,7 +20,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The traffic metrics: connections, packets, bytes and the targets' response times. A removed target is still listed
@@ -55,9 +58,10 @@ final class TrafficMetrics {
         Map<Place, Connections> connections = counts.connections();
         Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
         Map<Integer, Endpoint> targets = snapshot.targetsStillIn(snapshots.get());
-        addTargetTraffic(page, targets, traffic);
-        addProxyTraffic(page, snapshot, targets, byProxy);
-        addProxyConnections(page, snapshot, targets, connections, backends);
+        Predicate<Endpoint> isConfigured = configured(snapshot);
+        addTargetTraffic(page, targets, traffic, isConfigured);
+        addProxyTraffic(page, snapshot, targets, byProxy, isConfigured);
+        addProxyConnections(page, snapshot, targets, connections, backends, isConfigured);
         MetricFamily handshakes = page.add(
                 "lb_backend_latency_seconds",
                 Type.HISTOGRAM,
@@ -69,7 +73,19 @@ final class TrafficMetrics {
                 .forEach((target, times) -> handshakes.add(() -> times, target.scopedAddress(), target.portText()));
     }
 
-    private void addTargetTraffic(Page page, Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic) {
+    /** Selects the targets that are given by address or host name. Without sources, that includes removed ones. */
+    private static Predicate<Endpoint> configured(Snapshot snapshot) {
+        if (snapshot.proxies().stream().noneMatch(status -> TargetSource.isUsedBy(status.proxy()))) {
+            return _ -> true;
+        }
+        return snapshot.proxies().stream()
+                .flatMap(Snapshot.ProxyStatus::allTargets)
+                .filter(target -> TargetSource.of(target.target().destination()).isEmpty())
+                .flatMap(target -> target.endpoint().stream())
+                .collect(Collectors.toSet())::contains;
+    }
+
+    private void addTargetTraffic(Page page, Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic, Predicate<Endpoint> isConfigured) {
         Map<Endpoint, Map<Integer, long[]>> rows = LinkedHashMap.newLinkedHashMap(targets.size());
         List<Map.Entry<Integer, Endpoint>> sorted = new ArrayList<>(targets.entrySet());
         sorted.sort(Map.Entry.comparingByValue()); // cheap, because the list is nearly sorted already
@@ -83,7 +99,7 @@ final class TrafficMetrics {
 
         MetricFamily bytes = page.counter("lb_bytes_total", "Bytes transferred, with IP headers.", DIRECTED);
         MetricFamily packets = page.counter("lb_packets_total", "Packets transferred.", DIRECTED);
-        volumes.settle(rows).forEach((endpoint, row) -> {
+        volumes.settle(rows, isConfigured).forEach((endpoint, row) -> {
             List<String> labels = List.of(endpoint.scopedAddress(), endpoint.portText());
             long active = 0;
             for (Integer index : rows.getOrDefault(endpoint, Map.of()).keySet()) {
@@ -95,7 +111,7 @@ final class TrafficMetrics {
     }
 
     private void addProxyTraffic(
-            Page page, Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Traffic> traffic) {
+            Page page, Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Traffic> traffic, Predicate<Endpoint> isConfigured) {
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         traffic.forEach((place, of) -> target(place, snapshot, targets)
                 .ifPresent(target -> rows.merge(target, Map.of(place, row(of)), TrafficMetrics::union)));
@@ -103,7 +119,7 @@ final class TrafficMetrics {
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =
                 page.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
-        proxyVolumes.settle(rows).forEach((target, row) -> add(packets, bytes, row, MetricTarget.labelsOf(target)));
+        proxyVolumes.settle(rows, target -> isConfigured.test(target.endpoint())).forEach((target, row) -> add(packets, bytes, row, MetricTarget.labelsOf(target)));
     }
 
     private void addProxyConnections(
@@ -111,7 +127,7 @@ final class TrafficMetrics {
             Snapshot snapshot,
             Map<Integer, Endpoint> targets,
             Map<Place, Connections> connections,
-            Map<ProxyTarget, MetricTarget> backends) {
+            Map<ProxyTarget, MetricTarget> backends, Predicate<Endpoint> isConfigured) {
         MetricFamily open = page.gauge(
                 "lb_backend_connections", "Open connections to a backend through the proxy.", MetricTarget.LABELS);
         MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTarget.LABELS);
@@ -128,7 +144,7 @@ final class TrafficMetrics {
         connections.forEach((place, of) -> target(place, snapshot, targets)
                 .ifPresent(target ->
                         rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::union)));
-        openings.settle(rows).forEach((target, row) -> {
+        openings.settle(rows, target -> isConfigured.test(target.endpoint())).forEach((target, row) -> {
             MetricTarget backend = backends.get(target);
             opened.add(row[0], backend == null ? MetricTarget.labelsOf(target) : backend.labels());
         });

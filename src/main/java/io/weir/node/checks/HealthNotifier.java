@@ -8,6 +8,7 @@ import io.weir.engine.loop.Engine;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
+import io.weir.model.TargetSource;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.UnhealthyOrigin;
 import io.weir.probe.ProcessReaper;
@@ -30,7 +31,7 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** With more unhealthy targets than this, removed ones are forgotten, so their return as healthy is not reported. */
+    /** With more unhealthy targets than this, proxies with sources forget their removed ones, which may never return. */
     private static final int REMEMBERED = 1_024;
 
     private final Engine engine;
@@ -69,13 +70,12 @@ public final class HealthNotifier {
     public void notifyChanges() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
         State state = engine.state();
-        if (down.size() > REMEMBERED) {
-            down.retainAll(seen.proxies().stream()
-                    .flatMap(Snapshot.ProxyStatus::proxyTargets)
-                    .collect(Collectors.toSet()));
-        }
         for (Snapshot.ProxyStatus status : seen.proxies()) {
             if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
+                if (down.size() > REMEMBERED && TargetSource.isUsedBy(status.proxy())) {
+                    Set<ProxyTarget> present = status.proxyTargets().collect(Collectors.toSet());
+                    down.removeIf(target -> target.proxy().equals(status.proxy().name()) && !present.contains(target));
+                }
                 for (ProxyTarget target : status.proxyTargets().toList()) {
                     notifyIfChanged(status.proxy(), target, state);
                 }

@@ -43,13 +43,29 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void values_are_remembered_only_for_the_last_1024_removed_metrics() {
+    void values_are_remembered_only_for_the_last_16384_removed_metrics() {
         settle(Map.of(1, row(5, 50)));
-        for (int i = 0; i <= 1_024; i++) {
+        for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));
         }
         counts.settle(Map.of());
         assertThat(settle(Map.of(1, row(1, 1)))).containsExactly(1, 1);
+    }
+
+    @Test
+    void discovered_targets_are_forgotten_early_and_do_not_displace_configured_ones() {
+        Map<Integer, long[]> first = Map.of(1, row(5, 50));
+        counts.settle(Map.of("web", first, "discovered", first), "web"::equals);
+        counts.settle(Map.of("web", first), _ -> false); // removed, but it still has connections
+        for (int i = 0; i <= 16_384; i++) {
+            counts.settle(Map.of("other " + i, first), _ -> false);
+        }
+
+        Map<String, long[]> shown = counts.settle(Map.of("web", first, "discovered", first, "other 16000", first));
+
+        assertThat(shown.get("web")).containsExactly(10, 100);
+        assertThat(shown.get("discovered")).containsExactly(5, 50);
+        assertThat(shown.get("other 16000")).containsExactly(10, 100);
     }
 
     private static long[] row(long... numbers) {
