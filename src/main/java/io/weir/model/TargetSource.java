@@ -33,6 +33,18 @@ public record TargetSource(Kind kind, String location) {
         }
     }
 
+    /** @throws IllegalArgumentException if the source's text would look like a host name with a port */
+    public TargetSource {
+        if (isPort(location)) {
+            throw new IllegalArgumentException("'" + location + "' looks like a port");
+        }
+    }
+
+    /** Hosts can be named "srv" or "file", so {@code file:80} is an ordinary target. */
+    private static boolean isPort(String location) {
+        return location.chars().allMatch(Character::isDigit) || location.equals(Endpoint.ANY_PORT);
+    }
+
     public static TargetSource srv(String name) {
         return new TargetSource(Kind.SRV, name);
     }
@@ -41,10 +53,10 @@ public record TargetSource(Kind kind, String location) {
         return new TargetSource(Kind.FILE, file.normalize().toString());
     }
 
-    /** Parses the format of {@link #text}. Returns empty for a host name. */
+    /** Parses the format of {@link #text}. Returns empty for a host name, with or without a port. */
     public static Optional<TargetSource> parse(String host) {
         Kind kind = host.startsWith(Kind.SRV.prefix) ? Kind.SRV : Kind.FILE;
-        return host.startsWith(kind.prefix)
+        return host.startsWith(kind.prefix) && !isPort(host.substring(kind.prefix.length()))
                 ? Optional.of(new TargetSource(kind, host.substring(kind.prefix.length())))
                 : Optional.empty();
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.config.TargetFile.InvalidFileException;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
+import io.weir.model.TargetSource;
 import io.weir.testing.Run;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -153,6 +154,8 @@ class TargetFileTest {
             {:srv "a b"}                    | is not a valid host name
             {:srv "a" :file "b"}            | found both :srv and :file
             {:file "../web"}                | write the absolute path
+            {:file "80"}                    | write the absolute path
+            {:srv "any"}                    | looks like a port
             {:file ""}                      | default-target.file
             {:host "file:web" :port 80}     | is not a valid host name
             [{:file "a"} {:file "./a"}]     | file:a is in this group twice
@@ -160,6 +163,12 @@ class TargetFileTest {
     void an_invalid_source_is_refused(String target, String expected) {
         assertThatThrownBy(() -> ConfigFile.parse(config(":default-target " + target), ""))
                 .hasMessageContaining(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
+    void a_host_that_is_named_srv_or_file_is_no_source(String target) {
+        assertThat(TargetSource.parse(target)).isEmpty();
     }
 
     @Test

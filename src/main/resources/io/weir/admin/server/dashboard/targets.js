@@ -159,7 +159,7 @@ function actions(act) {
       setAttribute(cell.lastChild, 'aria-label', `Weight of ${row.target} in ${row.proxy}`);
       for (const button of cell.children) button.disabled = !row.isLive;
       // A discovered target gets its weight from its source.
-      cell.lastChild.disabled ||= /^(srv|file):(?!\d+$)/.test(row.destination);
+      cell.lastChild.disabled ||= /^(srv|file):(?!(\d+|any)$)/.test(row.destination);
     },
   };
 }
