@@ -80,7 +80,7 @@ public final class TargetFile {
     }
 
     /**
-     * Returns the file's targets, in its order. The list is empty only if the file has an empty JSON list.
+     * Returns the file's targets, in its order. The list is empty only if the file has an empty list.
      *
      * @param knownPorts the ports of the file's previous content, which help to recognize a last line that is cut short
      */
@@ -118,14 +118,23 @@ public final class TargetFile {
     private void readLines(String text, Set<Integer> knownPorts) throws InvalidFileException {
         int number = 0;
         boolean endsWithPort = false;
+        boolean hasEmptyList = false;
         for (String line : (Iterable<String>) text.lines()::iterator) {
             number++;
             int comment = line.indexOf('#');
             String entry = (comment < 0 ? line : line.substring(0, comment)).strip();
             endsWithPort = !entry.isEmpty() && comment < 0 && text.endsWith(entry);
-            if (!entry.isEmpty()) {
+            if (entry.equals("[]") && targets.isEmpty()) {
+                hasEmptyList = true;
+            } else if (!entry.isEmpty()) {
+                if (hasEmptyList) {
+                    throw invalid(number, "follows the empty list []: remove one of them");
+                }
                 add(entry, number);
             }
+        }
+        if (hasEmptyList) {
+            return;
         }
         if (targets.isEmpty()) {
             throw new InvalidFileException(

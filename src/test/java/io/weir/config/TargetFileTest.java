@@ -55,6 +55,7 @@ class TargetFileTest {
             [{"labels": {"weight": "5", "a": {}}, "targets": ["a:1"]}]  | a:1=5
             [{"targets": ["a:1"], "labels": {"weight": 0}}, {"targets": ["b:2"], "labels": null}] | a:1=0 b:2=100
             ~ [ ]~                                                      | ''
+            ~ # generated~[]                                            | ''
             [{"targets": []}]                                           | ''
             """)
     void both_formats_are_read(String text, String expected) throws Exception {
@@ -83,6 +84,7 @@ class TargetFileTest {
             [{"targets": [], "targets": []}]                    | line 1 is not valid JSON
             [{"targets": [], "labels": {"weight": "65536"}}]    | line 1 has an invalid weight
             [{"targets": [], "labels": {"weight": 1.5}}]        | line 1 has an invalid weight
+            ~ # generated~[]~a:1~                               | line 4 follows the empty list
             []~[]                                               | line 2 follows the end of the list
             """)
     void an_error_names_the_file_and_line_but_does_not_quote_the_content(String text, String expected) {
