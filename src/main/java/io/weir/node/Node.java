@@ -171,8 +171,8 @@ public final class Node implements AutoCloseable {
         // 3. Connect the sources of events: the host's network, health checks, flows and keepalived.
         watchNetwork(desired);
         DnsResolver resolver = new DnsResolver();
-        this.discovery =
-                new Discovery(this::discovered, resolver, file, StateDirectory.file("discovered", pinPath), engine::now);
+        this.discovery = new Discovery(
+                this::discovered, resolver, file, StateDirectory.file("discovered", pinPath), engine::now);
         this.probes = resources.add(
                 new TargetProbes(
                         engine,

@@ -85,7 +85,11 @@ final class TrafficMetrics {
                 .collect(Collectors.toSet())::contains;
     }
 
-    private void addTargetTraffic(Page page, Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic, Predicate<Endpoint> isConfigured) {
+    private void addTargetTraffic(
+            Page page,
+            Map<Integer, Endpoint> targets,
+            Map<Integer, Traffic> traffic,
+            Predicate<Endpoint> isConfigured) {
         Map<Endpoint, Map<Integer, long[]>> rows = LinkedHashMap.newLinkedHashMap(targets.size());
         List<Map.Entry<Integer, Endpoint>> sorted = new ArrayList<>(targets.entrySet());
         sorted.sort(Map.Entry.comparingByValue()); // cheap, because the list is nearly sorted already
@@ -111,7 +115,11 @@ final class TrafficMetrics {
     }
 
     private void addProxyTraffic(
-            Page page, Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Traffic> traffic, Predicate<Endpoint> isConfigured) {
+            Page page,
+            Snapshot snapshot,
+            Map<Integer, Endpoint> targets,
+            Map<Place, Traffic> traffic,
+            Predicate<Endpoint> isConfigured) {
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         traffic.forEach((place, of) -> target(place, snapshot, targets)
                 .ifPresent(target -> rows.merge(target, Map.of(place, row(of)), TrafficMetrics::union)));
@@ -119,7 +127,9 @@ final class TrafficMetrics {
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =
                 page.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
-        proxyVolumes.settle(rows, target -> isConfigured.test(target.endpoint())).forEach((target, row) -> add(packets, bytes, row, MetricTarget.labelsOf(target)));
+        proxyVolumes
+                .settle(rows, target -> isConfigured.test(target.endpoint()))
+                .forEach((target, row) -> add(packets, bytes, row, MetricTarget.labelsOf(target)));
     }
 
     private void addProxyConnections(
@@ -127,7 +137,8 @@ final class TrafficMetrics {
             Snapshot snapshot,
             Map<Integer, Endpoint> targets,
             Map<Place, Connections> connections,
-            Map<ProxyTarget, MetricTarget> backends, Predicate<Endpoint> isConfigured) {
+            Map<ProxyTarget, MetricTarget> backends,
+            Predicate<Endpoint> isConfigured) {
         MetricFamily open = page.gauge(
                 "lb_backend_connections", "Open connections to a backend through the proxy.", MetricTarget.LABELS);
         MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTarget.LABELS);

@@ -257,7 +257,9 @@ public final class TargetKeys {
 
     private static Optional<Path> refuseOddPath(Value value, Path path) {
         Path plain = path.normalize();
-        return plain.startsWith("..") || TargetSource.parse("file:" + plain).isEmpty() || !plain.toString().matches("\\P{Cntrl}*[^/\\p{Cntrl}]")
+        return plain.startsWith("..")
+                        || TargetSource.parse("file:" + plain).isEmpty()
+                        || !plain.toString().matches("\\P{Cntrl}*[^/\\p{Cntrl}]")
                 ? value.refuseFor(
                         "write the absolute path of the file, or its path below the directory of the configuration file")
                 : Optional.of(plain);

@@ -11,6 +11,7 @@ import io.weir.model.Outage;
 import io.weir.model.Proxy;
 import io.weir.model.TargetSource;
 import io.weir.probe.NameResolver;
+import io.weir.probe.NameStatus;
 import io.weir.probe.NameWatch;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,21 +24,29 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Watches the sources of a node's targets. A source is identified by its {@link TargetSource#text}. The threads start
- * with the first source, so a node without sources pays nothing.
+ * with the first source, so a node without sources pays nothing. Files are read on threads of their own and without
+ * a lock, so that a blocked file system delays neither the other sources nor a reload.
  */
 public final class Discovery implements AutoCloseable {
 
     /** A changed file is read at the second poll, so a change takes effect within twice this time. */
     private static final Duration POLL = Duration.ofMillis(200);
+
+    /** How long a poll waits for its reads. A later poll takes the results of slower ones. */
+    private static final Duration POLL_WAIT = Duration.ofMillis(50);
+
+    /** How long {@link #load} waits for reads, and then for lookups. A blocked read or a cancelled lookup never ends. */
+    private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
     /** How long a source that is not configured stays watched, because a change that adds it may be in progress. */
     private static final Duration UNUSED = Duration.ofMinutes(1);
@@ -49,6 +58,7 @@ public final class Discovery implements AutoCloseable {
     private final LongSupplier clock;
     private final NameWatch names;
     private final Scheduler scheduler = new Scheduler();
+    private final Executor fileReader;
     private final Map<String, WatchedSource> watched = new TreeMap<>();
     private Map<String, Listing> restored = Map.of();
     private Map<String, Duration> hosts = Map.of();
@@ -75,6 +85,25 @@ public final class Discovery implements AutoCloseable {
             Optional<Path> configuration,
             Path store,
             LongSupplier clock) {
+        // Idle threads of this pool end by themselves. A blocked virtual thread would occupy one of the few carriers.
+        this(
+                engine,
+                resolver,
+                configuration,
+                store,
+                clock,
+                Executors.newCachedThreadPool(
+                        Thread.ofPlatform().name("weir-target-file").daemon().factory()));
+    }
+
+    Discovery(
+            Consumer<Event.Discovered> engine,
+            NameResolver resolver,
+            Optional<Path> configuration,
+            Path store,
+            LongSupplier clock,
+            Executor fileReader) {
+        this.fileReader = fileReader;
         this.engine = engine;
         this.resolver = resolver;
         this.configuration = configuration;
@@ -128,14 +157,10 @@ public final class Discovery implements AutoCloseable {
         }
         List<WatchedSource> fresh = watch(sources);
         if (!fresh.isEmpty()) {
-            awaitAll(lookups(fresh, source -> source.query().stream()));
-            update(fresh.stream().filter(source -> source.source.kind() == TargetSource.Kind.SRV));
-            awaitAll(lookups(
-                    fresh,
-                    source -> source.hosts().stream()
-                            .flatMap(host -> names.firstLookup(host).stream())
-                            .map(lookup -> lookup.toCompletableFuture())));
-            update(Stream.empty());
+            await(runningReads(fresh), LOAD_WAIT);
+            update();
+            await(firstLookups(fresh), LOAD_WAIT);
+            update();
         }
         return sources.stream()
                 .map(TargetSource::text)
@@ -145,26 +170,33 @@ public final class Discovery implements AutoCloseable {
                         source -> source, source -> problems.getOrDefault(source, source + " has no targets yet")));
     }
 
-    private synchronized List<CompletableFuture<?>> lookups(
-            List<WatchedSource> sources, Function<WatchedSource, Stream<? extends CompletableFuture<?>>> lookups) {
-        return sources.stream().<CompletableFuture<?>>flatMap(lookups).toList();
+    private synchronized List<CompletableFuture<Reading>> runningReads(Collection<WatchedSource> sources) {
+        return sources.stream().flatMap(source -> source.running().stream()).toList();
     }
 
-    /** Waits for lookups, whose results {@link #update} then takes. A cancelled lookup never ends. */
-    private static void awaitAll(List<CompletableFuture<?>> lookups) {
-        CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
-                .completeOnTimeout(null, 15, TimeUnit.SECONDS)
+    private synchronized List<CompletableFuture<NameStatus>> firstLookups(List<WatchedSource> sources) {
+        return sources.stream()
+                .flatMap(source -> source.hosts().stream())
+                .flatMap(host -> names.firstLookup(host).stream())
+                .map(CompletionStage::toCompletableFuture)
+                .toList();
+    }
+
+    /** Waits for reads or lookups. {@link #update} then takes their results, and their failures. */
+    private static void await(List<? extends CompletableFuture<?>> running, Duration timeout) {
+        CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
+                .exceptionally(_ -> null)
+                .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
     }
 
-    /** Starts watching the sources. Reads and returns those that are not in use yet. */
+    /** Starts watching the sources. Begins to read those that are not in use yet, and returns them. */
     private synchronized List<WatchedSource> watch(List<TargetSource> sources) {
         if (!isStarted && !isClosed) {
             isStarted = true;
             names.start();
             scheduler.every("discovery", POLL, this::poll).every("discovery-store", POLL, this::store);
         }
-        long now = clock.getAsLong();
         List<WatchedSource> fresh = new ArrayList<>();
         for (TargetSource source : sources) {
             boolean isInUse =
@@ -172,10 +204,15 @@ public final class Discovery implements AutoCloseable {
             WatchedSource entry = watched.computeIfAbsent(
                     source.text(),
                     text -> new WatchedSource(
-                            source, UNUSED, Optional.ofNullable(restored.get(text)), configuration, resolver));
-            entry.neededAt = now;
+                            source,
+                            UNUSED,
+                            Optional.ofNullable(restored.get(text)),
+                            configuration,
+                            fileReader,
+                            resolver));
+            entry.neededAt = clock.getAsLong();
             if (!isInUse) {
-                entry.poll(now, true);
+                entry.beginReading(clock.getAsLong(), true);
                 fresh.add(entry);
             }
         }
@@ -183,7 +220,13 @@ public final class Discovery implements AutoCloseable {
         return fresh;
     }
 
-    synchronized void poll() {
+    void poll() {
+        await(beginReading(), POLL_WAIT);
+        update();
+    }
+
+    /** Stops watching the sources that are no longer configured, and begins the reads that are due. */
+    private synchronized List<CompletableFuture<Reading>> beginReading() {
         long now = clock.getAsLong();
         configured
                 .sources()
@@ -193,13 +236,14 @@ public final class Discovery implements AutoCloseable {
                             source.refresh = refresh;
                         }));
         watched.values().removeIf(source -> now - source.neededAt > UNUSED.toMillis());
-        update(watched.values().stream());
+        watched.values().forEach(source -> source.beginReading(now, false));
+        return runningReads(watched.values());
     }
 
-    /** Polls some sources, and then reports all lists if any has changed. */
-    private synchronized void update(Stream<WatchedSource> polled) {
+    /** Takes the results of reads and lookups, and then reports all lists if any has changed. */
+    private synchronized void update() {
         long now = clock.getAsLong();
-        polled.forEach(source -> source.poll(now, false));
+        watched.values().forEach(WatchedSource::finishReading);
         Map<String, Duration> listed = new HashMap<>();
         watched.values()
                 .forEach(source ->
@@ -214,7 +258,7 @@ public final class Discovery implements AutoCloseable {
         watched.forEach((text, source) -> {
             source.resolve(names::status, size -> shortage(text, size, lists), now);
             source.listing().ifPresent(listing -> lists.put(text, listing));
-            source.problem().ifPresent(problem -> found.put(text, problem));
+            source.problem(now).ifPresent(problem -> found.put(text, problem));
         });
         problems = found;
         if (!lists.equals(listings)) {

@@ -13,24 +13,23 @@ import io.weir.node.discovery.Entries.Entry;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameStatus;
 import io.weir.probe.ServiceAnswer;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,13 +42,20 @@ final class WatchedSource {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedSource.class);
     private static final long RETRY_MS = 5_000;
 
-    final TargetSource source;
+    /** A read of a file that takes longer is reported as a problem. A lookup has its own timeout. */
+    private static final long BLOCKED_MS = 10_000;
+
+    /** How long a change waits for the first lookups of its new host names. */
+    private static final long NEW_NAMES_MS = 1_000;
+
     Duration refresh;
 
     /** The time when a configuration or a proposed change last named this source. */
     long neededAt;
 
-    private final Optional<Path> configuration;
+    private final TargetSource source;
+    private final Optional<PolledFile> file;
+    private final Executor fileReader;
     private final NameResolver resolver;
     private final SequencedMap<Endpoint, Long> removedAt = new LinkedHashMap<>();
     private Optional<Listing> listing;
@@ -57,27 +63,30 @@ final class WatchedSource {
     private List<String> hosts = List.of();
     private Optional<String> readError = Optional.empty();
     private Optional<String> addressError = Optional.empty();
-    private Optional<CompletableFuture<ServiceAnswer>> query = Optional.empty();
+    private Optional<CompletableFuture<Reading>> running = Optional.empty();
+    private long begunAt;
     private Optional<Long> readAt = Optional.empty();
-
-    /** The file's attributes at the last poll, and when it was last read. */
-    private Map<String, Object> polled = Map.of();
-
-    private Map<String, Object> read = Map.of();
 
     /** The inputs of the last {@link #resolve}, which need not be repeated until they change. */
     private List<Object> resolved = List.of();
+
+    /** Since when a change has been waiting for the first lookups of its new host names. */
+    private Optional<Long> waitingSince = Optional.empty();
 
     WatchedSource(
             TargetSource source,
             Duration refresh,
             Optional<Listing> stored,
             Optional<Path> configuration,
+            Executor fileReader,
             NameResolver resolver) {
         this.source = source;
         this.refresh = refresh;
         this.listing = stored;
-        this.configuration = configuration;
+        this.file = source.kind() == TargetSource.Kind.FILE
+                ? Optional.of(new PolledFile(TargetFile.path(source.location(), configuration)))
+                : Optional.empty();
+        this.fileReader = fileReader;
         this.resolver = resolver;
     }
 
@@ -87,17 +96,16 @@ final class WatchedSource {
     }
 
     /** Says what is wrong with the source, and what to do. */
-    Optional<String> problem() {
-        return readError.map(why -> why + consequence()).or(() -> addressError);
+    Optional<String> problem(long now) {
+        return file.filter(_ -> running.isPresent() && now - begunAt > BLOCKED_MS)
+                .map(blocked -> "cannot read " + blocked.path + " (its file system does not respond): check the mount")
+                .or(() -> readError)
+                .map(why -> why + consequence())
+                .or(() -> addressError);
     }
 
     private String consequence() {
         return listing.isPresent() ? "; its previous targets stay in use" : "; it has no targets yet";
-    }
-
-    /** The running lookup of SRV records. */
-    Optional<CompletableFuture<ServiceAnswer>> query() {
-        return query;
     }
 
     /** The listed host names that need a lookup. */
@@ -106,72 +114,58 @@ final class WatchedSource {
     }
 
     /**
-     * Reads the source if it is due, without waiting for DNS.
+     * Begins to read the source if that is due. Never blocks; {@link #finishReading} takes the result.
      *
      * @param isUrgent whether to read it in any case
      */
-    void poll(long now, boolean isUrgent) {
+    void beginReading(long now, boolean isUrgent) {
         long pause = readError.isPresent() ? Math.min(RETRY_MS, refresh.toMillis()) : refresh.toMillis();
         boolean isDue = isUrgent || readAt.filter(last -> now - last < pause).isEmpty();
-        switch (source.kind()) {
-            case FILE -> pollFile(now, isUrgent, isDue);
-            case SRV -> pollDns(now, isDue);
+        if (running.isEmpty()) {
+            begunAt = now;
+        }
+        if (file.isPresent() && (running.isEmpty() || isUrgent)) {
+            running = Optional.of(poll(file.get(), isUrgent, isDue));
+        } else if (running.isEmpty() && isDue) {
+            running = Optional.of(lookUp());
         }
     }
 
-    /**
-     * Reads a changed file once it has stayed the same for one poll, because its writer may not have finished. A file
-     * that is replaced between all polls is being renamed into place, and is read too. Polling, unlike inotify, also
-     * follows every symbolic link on the path, and works on network file systems.
-     */
-    private void pollFile(long now, boolean isUrgent, boolean isDue) {
-        Path file = TargetFile.path(source.location(), configuration);
-        Map<String, Object> before = polled;
-        polled = attributes(file);
-        boolean isSettled = polled.equals(before) || !before.equals(read) && !isSameFile(before, polled);
-        if (!isUrgent && !(isSettled && (isDue || !polled.equals(read)))) {
-            return;
-        }
-        try {
-            List<Entry> found = Entries.ofFile(TargetFile.read(
-                    file, members().map(member -> member.endpoint().port()).collect(Collectors.toSet())));
-            Map<String, Object> after = attributes(file);
-            if (isSameFile(polled, after) && !after.equals(polled)) {
-                return; // it was written to during the read
-            }
-            accept(found);
-        } catch (TargetFile.InvalidFileException invalid) {
-            readError = Optional.of(String.valueOf(invalid.getMessage()));
-        }
-        read = polled;
-        readAt = Optional.of(now);
+    Optional<CompletableFuture<Reading>> running() {
+        return running;
     }
 
-    private static boolean isSameFile(Map<String, Object> one, Map<String, Object> other) {
-        return Objects.equals(one.get("ino"), other.get("ino"));
+    private CompletableFuture<Reading> poll(PolledFile polled, boolean isUrgent, boolean isDue) {
+        List<Member> known = members();
+        Supplier<Set<Integer>> ports =
+                () -> known.stream().map(member -> member.endpoint().port()).collect(Collectors.toSet());
+        // An urgent read follows the running poll, which may skip a file that has just been written.
+        return running.orElseGet(() -> CompletableFuture.completedFuture(new Reading.Skipped()))
+                .thenApplyAsync(_ -> polled.poll(isUrgent, isDue, ports), fileReader);
     }
 
-    private static Map<String, Object> attributes(Path file) {
-        try {
-            return Files.readAttributes(file, "unix:dev,ino,size,ctime");
-        } catch (IOException unreadable) {
-            return Map.of(); // reading the file reports the reason
-        }
+    private CompletableFuture<Reading> lookUp() {
+        Map<String, List<IpAddress>> before = addressesInUse();
+        return resolver.services(source.location()).thenApply(answer -> switch (answer) {
+            case ServiceAnswer.Found found -> new Reading.Found(Entries.ofServices(found.services(), before));
+            case ServiceAnswer.Failed failed ->
+                new Reading.Failed("cannot get the SRV records of " + source.location() + " (" + failed.why()
+                        + "): check the name and the DNS server");
+        });
     }
 
-    private void pollDns(long now, boolean isDue) {
-        if (query.isEmpty() && isDue) {
-            query = Optional.of(resolver.services(source.location()));
-            readAt = Optional.of(now);
-        }
-        query.filter(CompletableFuture::isDone).ifPresent(done -> {
-            query = Optional.empty();
+    /** Takes the result of the running read, if that has ended. */
+    void finishReading() {
+        running.filter(CompletableFuture::isDone).ifPresent(done -> {
+            running = Optional.empty();
             switch (done.join()) {
-                case ServiceAnswer.Found found -> accept(Entries.ofServices(found.services(), addressesInUse()));
-                case ServiceAnswer.Failed failed ->
-                    readError = Optional.of("cannot get the SRV records of " + source.location() + " (" + failed.why()
-                            + "): check the name and the DNS server");
+                case Reading.Found found -> accept(found.entries());
+                case Reading.Failed failed -> readError = Optional.of(failed.why());
+                case Reading.Skipped _ -> {
+                    return;
+                }
             }
+            readAt = Optional.of(begunAt);
         });
     }
 
@@ -186,12 +180,12 @@ final class WatchedSource {
                 .toList();
     }
 
-    private Stream<Member> members() {
-        return listing.stream().flatMap(known -> known.members().stream());
+    private List<Member> members() {
+        return listing.orElse(Listing.EMPTY).members();
     }
 
     private Map<String, List<IpAddress>> addressesInUse() {
-        return members()
+        return members().stream()
                 .filter(member -> member.host().isPresent())
                 .collect(Collectors.groupingBy(
                         member -> member.host().orElseThrow(),
@@ -207,6 +201,9 @@ final class WatchedSource {
     void resolve(Function<String, Optional<NameStatus>> names, IntFunction<Optional<String>> shortage, long now) {
         Map<String, NameStatus> statuses = new LinkedHashMap<>();
         hosts.forEach(host -> names.apply(host).ifPresent(status -> statuses.put(host, status)));
+        if (awaitsNewNames(statuses.values(), now)) {
+            return;
+        }
         List<Object> inputs = List.of(entries, statuses);
         if (entries.isPresent() && (!inputs.equals(resolved) || addressError.isPresent())) {
             resolved = inputs;
@@ -218,7 +215,7 @@ final class WatchedSource {
             Optional<String> refusal = next.size() > Group.MAX_TARGETS
                     ? Optional.of("it has " + next.size() + " targets: list at most " + Group.MAX_TARGETS)
                     : shortage.apply(next.size())
-                            .filter(_ -> next.size() > members().count());
+                            .filter(_ -> next.size() > members().size());
             if (refusal.isEmpty() && (!next.isEmpty() || entries.get().isEmpty())) {
                 use(next, now);
             }
@@ -228,8 +225,19 @@ final class WatchedSource {
                             .findFirst());
         }
         if (removedAt.values().removeIf(since -> now - since > FORMER_MS)) {
-            use(members().toList(), now);
+            use(members(), now);
         }
+    }
+
+    /**
+     * Whether a change must wait for the addresses of its new host names. Applied in part, it would send all clients to
+     * a backup or to the first name that resolves, and would briefly remove a server that has only been renamed.
+     */
+    private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
+        boolean isPending = names.stream()
+                .anyMatch(name -> name.isUnresolved() && name.lastError().isEmpty());
+        waitingSince = isPending ? Optional.of(waitingSince.orElse(now)) : Optional.empty();
+        return waitingSince.filter(since -> now - since < NEW_NAMES_MS).isPresent();
     }
 
     private Optional<String> lookupError(NameStatus name, boolean hasAddresses) {
@@ -240,7 +248,7 @@ final class WatchedSource {
     }
 
     private void use(List<Member> next, long now) {
-        Set<Endpoint> gone = members().map(Member::endpoint).collect(Collectors.toCollection(HashSet::new));
+        Set<Endpoint> gone = members().stream().map(Member::endpoint).collect(Collectors.toCollection(HashSet::new));
         long added = next.stream()
                 .filter(member -> !gone.contains(member.endpoint()))
                 .count();

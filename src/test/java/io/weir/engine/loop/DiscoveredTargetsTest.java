@@ -14,8 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how the engine weighs the targets of a source. */
 class DiscoveredTargetsTest {
@@ -118,6 +122,48 @@ class DiscoveredTargetsTest {
         assertThat(lastReason()).isEqualTo("recovering 25 %");
         rig.pass(30_000);
         assertThat(weights()).containsExactly(100, 100);
+    }
+
+    @Test
+    void if_all_targets_are_replaced_at_once_the_new_ones_serve_before_their_first_check() {
+        apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
+        checked(Status.HEALTHY, 1);
+
+        list(Set.of(server(1)), member(2, 100, 0), member(3, 100, 0));
+        assertThat(weights()).containsExactly(100, 100);
+
+        checked(Status.HEALTHY, 3);
+        assertThat(weights()).containsExactly(0, 200);
+    }
+
+    @Test
+    void a_target_that_moves_to_another_source_and_priority_keeps_its_health() {
+        apply(":health-check {} :default-target [{:srv \"a\"} {:file \"b\"}]", member(1, 100, 0), member(2, 100, 1));
+        checked(Status.HEALTHY, 1, 2);
+
+        rig.tell(new Event.Discovered(Map.of(
+                "srv:a", new Listing(List.of(member(1, 100, 0)), Set.of(server(2))),
+                "file:b", new Listing(List.of(member(2, 100, 0)), Set.of()))));
+
+        assertThat(weights()).containsExactly(100, 100);
+        assertThat(lastReason()).isEqualTo("as configured");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"", ":algorithm :round-robin", ":algorithm :least-connections", ":session-persistence true"})
+    void two_full_sources_fit_into_one_group(String keys) {
+        apply(keys + " :default-target [{:srv \"a\"} {:file \"b\"}]");
+        IntFunction<Listing> full = host -> new Listing(
+                IntStream.rangeClosed(1, 1024)
+                        .mapToObj(port ->
+                                new Listing.Member(Endpoint.of("10.0.0." + host, port), 65535, 0, Optional.empty()))
+                        .toList(),
+                Set.of());
+
+        rig.tell(new Event.Discovered(Map.of("srv:a", full.apply(1), "file:b", full.apply(2))));
+
+        assertThat(weights()).hasSize(2048).doesNotContain(0);
     }
 
     @Test

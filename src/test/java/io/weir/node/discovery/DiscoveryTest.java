@@ -11,6 +11,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.TargetSource;
 import io.weir.probe.NameResolver;
+import io.weir.probe.NameStatus;
 import io.weir.probe.ServiceAnswer;
 import io.weir.probe.ServiceAnswer.Service;
 import java.io.IOException;
@@ -18,11 +19,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -42,6 +48,7 @@ class DiscoveryTest {
 
     private final Dns dns = new Dns();
     private final AtomicLong clock = new AtomicLong();
+    private final Map<String, NameStatus> lookups = new HashMap<>();
 
     private static final class Dns implements NameResolver {
         final Map<String, String> hosts = new ConcurrentHashMap<>();
@@ -190,21 +197,68 @@ class DiscoveryTest {
         }
     }
 
+    @Test
+    void a_blocked_file_system_raises_an_outage_and_delays_neither_other_sources_nor_the_stop() throws IOException {
+        replace("10.0.0.9:80\n");
+        dns.serve("1 5 80 a. 10.0.0.1");
+        AtomicBoolean isBlocked = new AtomicBoolean();
+        Queue<Runnable> blocked = new ConcurrentLinkedQueue<>();
+        Executor reader = read -> {
+            if (isBlocked.get()) {
+                blocked.add(read);
+            } else {
+                read.run();
+            }
+        };
+        try (Discovery discovery = new Discovery(
+                _ -> {},
+                dns,
+                Optional.of(directory.resolve("weir.edn")),
+                directory.resolve("stored"),
+                clock::get,
+                reader)) {
+            assertThat(start(discovery, "[{:file \"web\"} {:srv \"_a._tcp.test\"}]"))
+                    .isEmpty();
+            isBlocked.set(true);
+            Await.until("a read blocks", () -> !blocked.isEmpty());
+
+            dns.serve("1 5 80 b. 10.0.0.2");
+            clock.addAndGet(30_000);
+            discovery.poll();
+
+            assertThat(text(discovery.listings().get(SRV))).isEqualTo("10.0.0.2:80=5/0");
+            assertThat(text(discovery.listings().get("file:web"))).isEqualTo("10.0.0.9:80=100/0");
+            assertThat(discovery.outages())
+                    .singleElement()
+                    .extracting(Outage::text)
+                    .asString()
+                    .contains("does not respond");
+            assertThat(discovery.load(List.of("file:web"))).as("a reload").isEmpty();
+            assertThat(blocked).as("no further read begins").hasSize(1);
+
+            blocked.remove().run();
+            discovery.poll();
+            assertThat(discovery.outages()).isEmpty();
+        }
+    }
+
     private WatchedSource watchedFile() {
         WatchedSource source = new WatchedSource(
                 TargetSource.file(directory.resolve("web")),
                 Duration.ofSeconds(30),
                 Optional.empty(),
                 Optional.empty(),
+                Runnable::run,
                 dns);
-        source.poll(0, true);
+        source.beginReading(0, true);
         poll(source);
         return source;
     }
 
     private String poll(WatchedSource source) {
-        source.poll(clock.addAndGet(200), false);
-        source.resolve(_ -> Optional.empty(), _ -> Optional.empty(), clock.get());
+        source.beginReading(clock.addAndGet(200), false);
+        source.finishReading();
+        source.resolve(host -> Optional.ofNullable(lookups.get(host)), _ -> Optional.empty(), clock.get());
         return text(source.listing().orElseThrow());
     }
 
@@ -221,9 +275,69 @@ class DiscoveryTest {
         for (String part : List.of("", "10.0.0.1:80\n", "10.0.0.1:80\n10.0.0.2:80\n")) {
             Files.writeString(directory.resolve("web"), part);
             assertThat(poll(source)).isEqualTo("10.0.0.9:80=100/0");
-            assertThat(source.problem()).isEmpty();
+            assertThat(source.problem(clock.get())).isEmpty();
         }
         assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0 10.0.0.2:80=100/0");
+    }
+
+    @Test
+    void a_file_that_is_written_to_before_every_poll_is_reported() throws IOException {
+        replace("10.0.0.9:80\n");
+        WatchedSource source = watchedFile();
+
+        for (int i = 1; i <= PolledFile.MAX_UNSETTLED; i++) {
+            Files.writeString(directory.resolve("web"), "10.0.0.1:80\n" + "#".repeat(i));
+            assertThat(poll(source)).isEqualTo("10.0.0.9:80=100/0");
+        }
+        assertThat(source.problem(clock.get()).orElseThrow()).contains("without a pause");
+
+        assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0");
+        assertThat(source.problem(clock.get())).isEmpty();
+    }
+
+    @Test
+    void a_reload_reads_a_new_file_although_the_running_poll_skips_it() throws IOException {
+        replace("10.0.0.9:80\n");
+        WatchedSource source = watchedFile();
+
+        replace("10.0.0.10:80\n");
+        source.beginReading(clock.get(), false);
+        source.beginReading(clock.get(), true);
+        source.finishReading();
+        source.resolve(_ -> Optional.empty(), _ -> Optional.empty(), clock.get());
+
+        assertThat(text(source.listing().orElseThrow())).isEqualTo("10.0.0.10:80=100/0");
+    }
+
+    private void lookedUp(String host, String... addresses) {
+        lookups.put(
+                host,
+                new NameStatus(
+                        host,
+                        Stream.of(addresses).map(IpAddress::parse).toList(),
+                        Optional.empty(),
+                        0,
+                        Optional.empty()));
+    }
+
+    @Test
+    void a_change_waits_for_the_lookups_of_its_new_names_but_at_most_a_second() throws IOException {
+        replace("10.0.0.1:80\n");
+        WatchedSource source = watchedFile();
+
+        lookedUp("renamed");
+        replace("renamed:80\n10.0.0.2:80\n");
+        poll(source);
+        assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0");
+        lookedUp("renamed", "10.0.0.1");
+        assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0 10.0.0.2:80=100/0");
+
+        lookedUp("slow");
+        replace("slow:80\n10.0.0.3:80\n");
+        poll(source);
+        poll(source);
+        clock.addAndGet(1_000);
+        assertThat(poll(source)).isEqualTo("10.0.0.3:80=100/0");
     }
 
     @Test

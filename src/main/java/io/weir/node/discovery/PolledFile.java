@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.discovery;
+
+import io.weir.config.TargetFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Reads a changed file once it has stayed the same for one poll, because its writer may not have finished. A file that
+ * is replaced between all polls is being renamed into place, and is read too. Polling, unlike inotify, also follows
+ * every symbolic link on the path, and works on network file systems. Not thread-safe.
+ */
+final class PolledFile {
+
+    /** After this many polls in a row at which the file was being written, that is reported as a problem. */
+    static final int MAX_UNSETTLED = 25;
+
+    final Path path;
+
+    /** The file's attributes at the last poll, and when it was last read. */
+    private Map<String, Object> polled = Map.of();
+
+    private Map<String, Object> read = Map.of();
+    private int unsettled;
+
+    PolledFile(Path path) {
+        this.path = path;
+    }
+
+    /**
+     * Blocks as long as the file system does.
+     *
+     * @param isUrgent whether to read the file even if it has just changed
+     * @param isDue whether to read it even if it has not changed
+     */
+    Reading poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
+        Map<String, Object> before = polled;
+        polled = attributes();
+        boolean isSettled = isUrgent || polled.equals(before) || !before.equals(read) && !isSameFile(before, polled);
+        unsettled = isSettled ? 0 : unsettled + 1;
+        if (unsettled >= MAX_UNSETTLED) {
+            return new Reading.Failed(path + " is written to without a pause: write a temporary file, and rename it");
+        }
+        if (!isSettled || !isDue && polled.equals(read)) {
+            return new Reading.Skipped();
+        }
+        Reading reading = read(knownPorts.get());
+        Map<String, Object> after = attributes();
+        if (isSameFile(polled, after) && !after.equals(polled)) {
+            return new Reading.Skipped(); // it was written to during the read
+        }
+        read = polled;
+        return reading;
+    }
+
+    private Reading read(Set<Integer> knownPorts) {
+        try {
+            return new Reading.Found(Entries.ofFile(TargetFile.read(path, knownPorts)));
+        } catch (TargetFile.InvalidFileException invalid) {
+            return new Reading.Failed(String.valueOf(invalid.getMessage()));
+        }
+    }
+
+    private static boolean isSameFile(Map<String, Object> one, Map<String, Object> other) {
+        return Objects.equals(one.get("ino"), other.get("ino"));
+    }
+
+    private Map<String, Object> attributes() {
+        try {
+            return Files.readAttributes(path, "unix:dev,ino,size,ctime");
+        } catch (IOException unreadable) {
+            return Map.of(); // reading the file reports the reason
+        }
+    }
+}
