@@ -5,6 +5,7 @@ import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.CheckResults;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Desired;
@@ -14,6 +15,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
+import io.weir.model.TargetSource;
 import io.weir.node.discovery.Discovery;
 import io.weir.node.operations.Probes;
 import io.weir.probe.CheckResult;
@@ -31,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +52,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
+
+    /** The targets with which proxies with sources have started. Later ones may arrive without end. */
+    private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 
     public TargetProbes(
             Engine engine,
@@ -109,8 +115,16 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
             return Optional.empty();
         }
         CheckResults results = engine.state().checks();
-        hasFirstResults = engine.snapshot().proxies().stream()
-                .flatMap(Snapshot.ProxyStatus::proxyTargets)
+        List<ProxyStatus> proxies = engine.snapshot().proxies();
+        Set<ProxyTarget> first = firstDiscovered.orElseGet(() -> proxies.stream()
+                .filter(status -> TargetSource.isUsedBy(status.proxy()))
+                .flatMap(ProxyStatus::proxyTargets)
+                .collect(Collectors.toSet()));
+        firstDiscovered = Optional.of(first);
+        hasFirstResults = proxies.stream()
+                .flatMap(status -> TargetSource.isUsedBy(status.proxy())
+                        ? status.proxyTargets().filter(first::contains)
+                        : status.proxyTargets())
                 .noneMatch(results::awaitsFirstCheck);
         return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
     }

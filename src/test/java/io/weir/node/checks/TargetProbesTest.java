@@ -11,6 +11,7 @@ import io.weir.engine.Notice.HealthNotice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Listing;
 import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
@@ -296,6 +297,26 @@ class TargetProbesTest {
         loadBalancer.apply(config(true, target(LIVE, 100, "")));
 
         await(() -> latencies.size() == 1);
+    }
+
+    @Test
+    void a_starting_node_does_not_wait_for_the_checks_of_targets_that_are_discovered_later() throws IOException {
+        String hanging = ":health-check {:type :http :interval-ms 300000 :timeout-ms 60000}";
+        start(config(true, "{:srv \"a\" :optional true " + hanging + "}"), this::answer);
+        try (ServerSocket later = new ServerSocket(0, 50, InetAddress.ofLiteral(LIVE))) {
+            discover(endpoint(LIVE));
+            assertThat(probes.firstChecks()).isPresent();
+
+            discover(Endpoint.of(LIVE, later.getLocalPort()));
+            assertThat(probes.firstChecks()).isEmpty();
+        }
+    }
+
+    private void discover(Endpoint target) {
+        Listing listing = new Listing(List.of(new Listing.Member(target, 100, 0, Optional.empty())), Set.of());
+        engine.tell(new Event.Discovered(Map.of("srv:a", listing)));
+        await(() -> targets().getFirst().endpoint().equals(Optional.of(target))
+                && engine.state().checks().awaitsFirstCheck(new ProxyTarget("web", target)));
     }
 
     private void start(Desired desired) {
