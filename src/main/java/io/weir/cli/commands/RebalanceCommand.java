@@ -85,7 +85,8 @@ final class RebalanceCommand extends NodeCommand {
         if (!node.stream(path + "?rate=" + rate + "&max-resets=" + plan.planned(), this::isRunning)) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "the connection to the node was lost, which ends the rebalance; --dry-run shows what is left");
+                    "the connection to the node was lost, which ends the resets; if its process has died, start it"
+                            + " to end the steering too; --dry-run shows what is left");
         }
         return exitCode;
     }

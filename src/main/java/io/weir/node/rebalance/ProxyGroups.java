@@ -6,47 +6,38 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.plan.SteeredTables;
 import io.weir.model.Cidr;
+import io.weir.model.ControlPlane.Algorithm;
+import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Group;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
+import io.weir.node.rebalance.Pool.Member;
+import io.weir.policy.Weights.Reason;
+import io.weir.stats.TargetLoads;
 import io.weir.stats.TrackedFlows;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /** Finds the groups of a proxy that can be rebalanced, and assigns the proxy's connections to their targets. */
 final class ProxyGroups {
 
-    /** One target of a group, with the counts that a rebalance keeps for it. */
-    static final class Member {
-
-        final Endpoint endpoint;
-        final int index;
-        int open;
-        int planned;
-        int reset;
-
-        Member(Endpoint endpoint, int index) {
-            this.endpoint = endpoint;
-            this.index = index;
-        }
-    }
-
-    /**
-     * The targets of one lookup table. IPv4 and IPv6 targets form separate pools, and routes with the same targets and
-     * weights share a pool.
-     */
-    record Pool(Map<Endpoint, Integer> weights, List<GroupName> names, List<Member> members) {}
+    private static final Comparator<Flow> BY_IDLE_TIME =
+            Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
     /** The pools by their effective weights. */
     final Map<Map<Endpoint, Integer>, Pool> pools = new LinkedHashMap<>();
@@ -56,6 +47,7 @@ final class ProxyGroups {
 
     private final ProxyStatus status;
     private final State state;
+    private final TargetLoads loads;
     private final Map<Endpoint, Integer> indices = new HashMap<>();
 
     // Each group is a map from the data path's target index to the member.
@@ -64,9 +56,10 @@ final class ProxyGroups {
     private final Map<String, Map<Integer, Member>> byServerName = new HashMap<>();
     private final NavigableSet<Integer> prefixLengths = new TreeSet<Integer>().descendingSet();
 
-    ProxyGroups(ProxyStatus status, State state) {
+    ProxyGroups(ProxyStatus status, State state, TargetLoads loads) {
         this.status = status;
         this.state = state;
+        this.loads = loads;
         Proxy proxy = status.proxy();
         status.allTargets().forEach(target -> target.endpoint().ifPresent(at -> indices.put(at, target.index())));
         defaultGroup =
@@ -94,17 +87,9 @@ final class ProxyGroups {
         }
         Map<Integer, Member> members = new HashMap<>();
         for (Map<Endpoint, Integer> weights : SteeredTables.weights(group, status.proxy(), state)) {
-            Pool pool = pools.computeIfAbsent(
-                    weights,
-                    _ -> new Pool(
-                            weights,
-                            new ArrayList<>(),
-                            weights.keySet().stream()
-                                    .sorted()
-                                    .map(endpoint -> new Member(endpoint, indices.getOrDefault(endpoint, 0)))
-                                    .toList()));
-            pool.names().add(name);
-            pool.members().forEach(member -> members.put(member.index, member));
+            Pool pool = pools.computeIfAbsent(weights, _ -> new Pool(weights, indices, loads));
+            pool.names.add(name);
+            pool.members.forEach(member -> members.put(member.index, member));
         }
         return members;
     }
@@ -115,8 +100,63 @@ final class ProxyGroups {
                 .orElse("default");
     }
 
+    Proxy proxy() {
+        return status.proxy();
+    }
+
+    int proxyNumber() {
+        return status.number();
+    }
+
+    Desired configuration() {
+        return state.desired().orElseThrow();
+    }
+
+    Settings settings() {
+        return configuration().settings();
+    }
+
+    Algorithm algorithm() {
+        return proxy().algorithm(settings());
+    }
+
+    /** Whether both have the same targets, with the same effective weights and the same indices in the data path. */
+    boolean hasSameTargets(ProxyGroups other) {
+        return pools.keySet().equals(other.pools.keySet()) && indices.equals(other.indices);
+    }
+
+    /** Describes a target whose weight is about to change, or that has a weight only because all have failed. */
+    Optional<String> temporaryWeight() {
+        return status.allTargets()
+                .filter(target -> target.reason() instanceof Reason.Recovering
+                        || target.reason() instanceof Reason.HalfOpen
+                        || target.reason() instanceof Reason.AllFailed)
+                .map(target -> "the weight of " + target.endpoint().orElseThrow() + " is temporary ("
+                        + target.reason().text() + ")")
+                .findFirst();
+    }
+
+    /** Counts the open connections of each member. */
+    void count(TrackedFlows flows) {
+        pools.values().forEach(pool -> pool.members.forEach(member -> member.open = 0));
+        walk(flows, (member, _) -> member.open++);
+    }
+
+    /** Finds the wanted number of longest idle connections of each member. */
+    Map<Member, Queue<Flow>> idlest(TrackedFlows flows, Map<Member, Integer> wanted) {
+        Map<Member, Queue<Flow>> found = new HashMap<>();
+        walk(flows, (member, flow) -> {
+            Queue<Flow> queue = found.computeIfAbsent(member, _ -> new PriorityQueue<>(BY_IDLE_TIME));
+            queue.add(flow);
+            if (queue.size() > wanted.getOrDefault(member, 0)) {
+                queue.remove();
+            }
+        });
+        return found;
+    }
+
     /** Visits this node's open TCP connections to the pools' targets. */
-    void walk(TrackedFlows flows, BiConsumer<Member, Flow> visitor) {
+    private void walk(TrackedFlows flows, BiConsumer<Member, Flow> visitor) {
         flows.walk(tracked -> {
             Flow flow = tracked.flow();
             if (tracked.proxy() == status.number()

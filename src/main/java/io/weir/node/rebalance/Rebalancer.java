@@ -10,11 +10,13 @@ import io.weir.model.Endpoint;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
 import io.weir.policy.VipRole;
-import io.weir.policy.Weights.Reason;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.TargetLoads;
 import io.weir.stats.TrackedFlows;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,6 +43,7 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
 
     private final NodeParts node;
     private final Map<String, Rebalance> running = new ConcurrentHashMap<>();
+    private boolean closed;
 
     public Rebalancer(NodeParts node) {
         this.node = node;
@@ -61,16 +64,19 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
     private Rebalance prepare(String proxy, int rate, int maxResets) {
         ProxyStatus status =
                 node.engine().snapshot().proxy(proxy).orElseThrow(() -> RefusedException.unknownProxy(proxy));
-        ProxyGroups groups = new ProxyGroups(status, node.engine().state());
-        obstacle(status, groups).ifPresent(why -> {
+        ProxyGroups groups = new ProxyGroups(status, node.engine().state(), node.loads());
+        obstacle(groups).ifPresent(why -> {
             throw new RefusedException(
                     RefusedException.Reason.NOT_NOW, "cannot rebalance proxy '" + proxy + "': " + why);
         });
-        return new Rebalance(node, status, groups, rate, maxResets, () -> running.remove(proxy));
+        return new Rebalance(node, groups, notes(groups), rate, maxResets, () -> running.remove(proxy));
     }
 
-    private Optional<String> obstacle(ProxyStatus status, ProxyGroups groups) {
-        Proxy proxy = status.proxy();
+    private Optional<String> obstacle(ProxyGroups groups) {
+        Proxy proxy = groups.proxy();
+        if (closed) {
+            return Optional.of("the node is stopping");
+        }
         if (running.containsKey(proxy.name())) {
             return Optional.of("another rebalance is running; wait for it, or stop it");
         }
@@ -94,23 +100,41 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
                             ? "no target accepts connections; see 'weir status'"
                             : ":session-persistence hashes the client's address, so each client would return to the same target");
         }
-        return status.allTargets()
-                .filter(target -> target.reason() instanceof Reason.Recovering
-                        || target.reason() instanceof Reason.HalfOpen
-                        || target.reason() instanceof Reason.AllFailed)
-                .map(target -> "the weight of " + target.endpoint().orElseThrow() + " is temporary ("
-                        + target.reason().text() + "); try again when it has its full weight")
-                .findFirst();
+        return groups.temporaryWeight().map(weight -> weight + "; try again when it has its full weight");
+    }
+
+    /** Lists the limitations that the operator should know before confirming. */
+    private List<String> notes(ProxyGroups groups) {
+        Settings settings = groups.settings();
+        NodeRole role = node.role().get();
+        List<String> notes = new ArrayList<>();
+        groups.persistent.forEach(group -> notes.add("the group " + ProxyGroups.label(group)
+                + " is left out, because :session-persistence would send its clients back"));
+        if (settings.bgp().enabled()) {
+            notes.add("this node resets and steers only its own connections, but clients may reconnect through"
+                    + " another node: run the command on all active nodes at the same time");
+        }
+        boolean hasPeers =
+                settings.bgp().enabled() || role.members() > 1 || !role.vips().isEmpty();
+        if (hasPeers
+                && groups.algorithm().hashes()
+                && !settings.control().cluster().sharesFlows()) {
+            notes.add("without :sync-conntrack, most steered connections will break if they move to another node,"
+                    + " because that node selects their target by hash");
+        }
+        return notes;
     }
 
     @Override
     public Optional<String> steering(GroupName group, Endpoint target) {
-        return Optional.ofNullable(running.get(group.proxy())).flatMap(rebalance -> rebalance.steering(group, target));
+        return Optional.ofNullable(running.get(group.proxy()))
+                .flatMap(rebalance -> rebalance.steering.describe(group, target));
     }
 
     /** Stops all rebalances. Call this before the engine stops, or the data path would keep the steering. */
     @Override
     public synchronized void close() {
+        closed = true;
         running.values().forEach(rebalance -> rebalance.stop("the node is stopping"));
     }
 }

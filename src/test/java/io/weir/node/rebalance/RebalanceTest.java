@@ -11,6 +11,7 @@ import io.weir.admin.Rebalances.RunningRebalance;
 import io.weir.admin.Rig;
 import io.weir.admin.StoppingRigs;
 import io.weir.config.ConfigFile;
+import io.weir.engine.DataplaneException;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.Image;
@@ -38,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -50,6 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RebalanceTest {
 
     private static final String THREE = ":default-target [\"10.0.0.1:8080\" \"10.0.0.2:8080\" \"10.0.0.3:8080\"]";
+    private static final String PATH = "/api/v1/proxies/web/rebalance";
     private static final int STEP_MS = 200;
 
     @AutoClose
@@ -169,6 +172,78 @@ class RebalanceTest {
         assertStopped(rebalance, "a target has failed");
     }
 
+    @Test
+    void the_rebalance_stops_if_all_targets_fail_at_once_and_keep_their_weights() {
+        RunningRebalance rebalance = steering();
+        report(HealthTrack.Status.UNHEALTHY, 1, 2, 3);
+        assertStopped(rebalance, "a target has failed");
+        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(1367L, 1366L, 1366L);
+    }
+
+    @Test
+    void a_stopping_node_starts_no_rebalance_whose_steering_would_outlast_it() {
+        open(30, 30, 0);
+        rig.rebalancer.close();
+        assertThatThrownBy(this::start).hasMessageContaining("the node is stopping");
+    }
+
+    @Test
+    void nothing_is_reset_if_the_kernel_refuses_the_steered_table() {
+        open(30, 30, 0);
+        RunningRebalance rebalance = start();
+        rig.dataplane.refuses = _ -> true;
+        assertStopped(rebalance, "new connections cannot be steered");
+        assertThat(rig.engine.state().steering()).isEmpty();
+    }
+
+    @Test
+    void the_result_reports_that_the_kernel_refused_the_usual_table_and_the_engine_writes_it_later() {
+        int[] before = table();
+        RunningRebalance rebalance = steering();
+        open(0, 0, 30);
+        rig.dataplane.refuses = _ -> true;
+        RebalanceView result = rebalance.step(STEP_MS);
+        assertThat(result.status()).isEqualTo(RebalanceStatus.STOPPED);
+        assertThat(result.message()).contains("the connections are balanced; new connections may still be steered");
+        rig.dataplane.refuses = _ -> false;
+        awaitEngine();
+        assertThat(table()).isEqualTo(before);
+    }
+
+    @Test
+    void an_exception_in_a_step_ends_the_steering_and_frees_the_proxy() throws IOException {
+        int[] before = table();
+        open(30, 30, 0);
+        rig.flows.afterEnd = _ -> {
+            throw new DataplaneException("the flow table cannot be written", 0);
+        };
+        try (Socket _ = post("rate=50")) {
+            Await.until("a step has failed", () -> rig.openConnections() < 60);
+            awaitEnd();
+        }
+        assertThat(table()).isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rate=0", "rate=10001", "rate=1.5", "max-resets=-1", "max-resets=9999999999"})
+    void an_invalid_number_in_the_request_is_refused(String query) {
+        assertThat(rig.send("POST", PATH + "?" + query, Optional.empty()).statusCode())
+                .isEqualTo(422);
+    }
+
+    @Test
+    void another_proxy_with_the_same_targets_and_weights_keeps_its_table() {
+        String other = "{:name \"other\" :listen {:interfaces [\"eth0\"] :address \"192.0.2.80\" :port 81} ";
+        configure(THREE + "} " + other + THREE);
+        open(30, 30, 0);
+        start().step(0);
+        assertThat(rig.dataplane.services.values().stream()
+                        .map(service -> IntStream.of(table(service.group()))
+                                .filter(slot -> slot == index(3))
+                                .count()))
+                .containsOnly(4097L, 1366L);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "reload, configuration has changed",
@@ -209,12 +284,7 @@ class RebalanceTest {
     void the_status_shows_the_steering_and_a_second_rebalance_is_refused_until_the_caller_disconnects()
             throws IOException {
         open(500, 500, 0);
-        URI api = URI.create(rig.admin.url());
-        try (Socket caller = new Socket(api.getHost(), api.getPort())) {
-            caller.getOutputStream()
-                    .write(("POST /api/v1/proxies/web/rebalance?rate=1 HTTP/1.1\r\nHost: " + api.getAuthority()
-                                    + "\r\nContent-Length: 0\r\n\r\n")
-                            .getBytes(StandardCharsets.US_ASCII));
+        try (Socket _ = post("rate=1")) {
             Await.until(
                     "the status shows the steering",
                     () -> reasons()
@@ -222,13 +292,11 @@ class RebalanceTest {
                                     "rebalancing: gets almost no new connections",
                                     "rebalancing: gets almost no new connections",
                                     "rebalancing: preferred for new connections")));
-            var second = rig.send("POST", "/api/v1/proxies/web/rebalance", Optional.empty());
+            var second = rig.send("POST", PATH, Optional.empty());
             assertThat(second.statusCode()).isEqualTo(409);
             assertThat(second.body()).contains("another rebalance is running");
         }
-        Await.until(
-                "the rebalance has ended",
-                () -> rig.get("/api/v1/proxies/web/rebalance").statusCode() == 200);
+        awaitEnd();
         assertThat(reasons()).containsOnly("as configured");
         assertThat(slots(3)).isEqualTo(1366);
     }
@@ -259,12 +327,38 @@ class RebalanceTest {
 
     @Test
     void a_target_in_slow_start_is_not_flooded() {
-        for (var status : List.of(HealthTrack.Status.UNHEALTHY, HealthTrack.Status.HEALTHY)) {
-            rig.engine.tell(new Event.HealthChanged(Map.of(
-                    new ProxyTarget("web", target(3)), Optional.of(new Event.HealthChanged.Checked(status, "")))));
-            rig.engine.submit(new Event.ClearRateLimits()).join(); // any command waits for the earlier events
-        }
+        report(HealthTrack.Status.UNHEALTHY, 3);
+        report(HealthTrack.Status.HEALTHY, 3);
         assertThatThrownBy(this::start).hasMessageContaining("the weight of 10.0.0.3:8080 is temporary (recovering");
+    }
+
+    /** Reports the same check result for these targets in one event. */
+    private void report(HealthTrack.Status status, int... targets) {
+        rig.engine.tell(new Event.HealthChanged(IntStream.of(targets)
+                .mapToObj(number -> new ProxyTarget("web", target(number)))
+                .collect(Collectors.toMap(
+                        target -> target, _ -> Optional.of(new Event.HealthChanged.Checked(status, ""))))));
+        awaitEngine();
+    }
+
+    /** Any command waits for the earlier events. This one changes nothing. */
+    private void awaitEngine() {
+        rig.engine.submit(new Event.ClearRateLimits()).join();
+    }
+
+    /** Starts a rebalance through the admin API. The caller reads nothing. */
+    private Socket post(String query) throws IOException {
+        URI api = URI.create(rig.admin.url());
+        Socket caller = new Socket(api.getHost(), api.getPort());
+        caller.getOutputStream()
+                .write(("POST " + PATH + "?" + query + " HTTP/1.1\r\nHost: " + api.getAuthority()
+                                + "\r\nContent-Length: 0\r\n\r\n")
+                        .getBytes(StandardCharsets.US_ASCII));
+        return caller;
+    }
+
+    private void awaitEnd() {
+        Await.until("the rebalance has ended", () -> rig.get(PATH).statusCode() == 200);
     }
 
     private List<String> reasons() {
@@ -352,7 +446,10 @@ class RebalanceTest {
 
     /** The default group's lookup table in the data path. Call this only while the engine is idle. */
     private int[] table() {
-        int group = rig.dataplane.services.values().iterator().next().group();
+        return table(rig.dataplane.services.values().iterator().next().group());
+    }
+
+    private int[] table(int group) {
         return rig.dataplane
                 .slots
                 .get(rig.dataplane.groups.get(new Image.GroupKey(group, IpAddress.Family.V4)))

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.rebalance;
+
+import io.weir.admin.Rebalances.RebalanceTargetView;
+import io.weir.engine.GroupName;
+import io.weir.model.Endpoint;
+import io.weir.policy.Imbalance;
+import io.weir.stats.TargetLoads;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The targets of one lookup table, with the counts that a rebalance keeps for them. IPv4 and IPv6 targets form separate
+ * pools, and routes with the same targets and weights share a pool.
+ */
+final class Pool {
+
+    /** One target of a pool. {@code index} is its index in the data path. */
+    static final class Member {
+
+        final Endpoint endpoint;
+        final int index;
+        int open;
+        int planned;
+        int reset;
+
+        Member(Endpoint endpoint, int index) {
+            this.endpoint = endpoint;
+            this.index = index;
+        }
+    }
+
+    /** The effective weights. */
+    final Map<Endpoint, Integer> weights;
+
+    final List<Member> members;
+    final List<GroupName> names = new ArrayList<>();
+    int openAtStart;
+
+    /** The steering weights of the targets that get the new connections; empty if the pool is not steered. */
+    volatile Map<Endpoint, Integer> preferred = Map.of();
+
+    private final TargetLoads loads;
+
+    Pool(Map<Endpoint, Integer> weights, Map<Endpoint, Integer> indices, TargetLoads loads) {
+        this.weights = weights;
+        this.loads = loads;
+        this.members = weights.keySet().stream()
+                .sorted()
+                .map(endpoint -> new Member(endpoint, indices.getOrDefault(endpoint, 0)))
+                .toList();
+    }
+
+    int open() {
+        return members.stream().mapToInt(member -> member.open).sum();
+    }
+
+    /** Estimates how many clients were reset and have not reconnected. */
+    int absent() {
+        int reset = members.stream().mapToInt(member -> member.reset).sum();
+        return Math.clamp(openAtStart - open(), 0, reset);
+    }
+
+    boolean isBalanced() {
+        return imbalance(0).isWithin(Imbalance.TOLERANCE_PERCENT);
+    }
+
+    /** Whether it is useless to wait for more clients. */
+    boolean isSettled() {
+        return absent() == 0 || imbalance(0).isWithin(0);
+    }
+
+    /** The number of connections that each member has above its share. */
+    IntStream surplus() {
+        return IntStream.of(imbalance(absent()).surplus()).map(count -> Math.max(0, count));
+    }
+
+    /** The surplus of each member, as far as the plan still allows to reset it. */
+    IntStream resettable() {
+        int[] surplus = surplus().toArray();
+        return IntStream.range(0, surplus.length)
+                .map(i -> Math.min(surplus[i], members.get(i).planned - members.get(i).reset));
+    }
+
+    /** Prefers the targets that are below their share now. */
+    void updatePreferred(boolean isLeastConnections) {
+        int[] steering = imbalance(absent()).steering(isLeastConnections);
+        Map<Endpoint, Integer> next = IntStream.range(0, steering.length)
+                .filter(i -> steering[i] > 0)
+                .boxed()
+                .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
+        // The gaps shrink in proportion, so a new lookup table is needed only when the set of targets changes.
+        if (!next.keySet().equals(preferred.keySet())) {
+            preferred = next;
+        }
+    }
+
+    Stream<RebalanceTargetView> views() {
+        String label = names.stream().map(ProxyGroups::label).collect(Collectors.joining(", "));
+        int[] shares = imbalance(0).shares();
+        return IntStream.range(0, shares.length).mapToObj(i -> {
+            Member member = members.get(i);
+            return new RebalanceTargetView(
+                    label, member.endpoint.toString(), member.open, shares[i], member.planned, member.reset);
+        });
+    }
+
+    private Imbalance imbalance(int absent) {
+        return new Imbalance(
+                members.stream()
+                        .map(member ->
+                                new Imbalance.Load(weights.getOrDefault(member.endpoint, 0), member.open, room(member)))
+                        .toList(),
+                absent);
+    }
+
+    private int room(Member member) {
+        int limit = loads.limit(member.index);
+        return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - loads.open(member.index));
+    }
+}

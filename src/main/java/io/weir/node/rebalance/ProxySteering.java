@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.rebalance;
+
+import io.weir.engine.GroupName;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Steering;
+import io.weir.engine.loop.Engine;
+import io.weir.model.Endpoint;
+import io.weir.model.Interrupts;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
+
+/** Has the engine send a proxy's new connections to the targets that are below their share. */
+record ProxySteering(Engine engine, String proxy, List<Pool> pools, boolean isLeastConnections) {
+
+    /** If the map of lookup tables is nearly full, the usual table fits only when a freed one expires, after 2 s. */
+    private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
+
+    /** Updates the steering, and waits until the data path has it. Returns the engine's error, if any. */
+    Optional<String> update() {
+        pools.forEach(pool -> pool.updatePreferred(isLeastConnections));
+        return install(new Steering(pools.stream()
+                .filter(pool -> !pool.preferred.isEmpty())
+                .collect(Collectors.toMap(pool -> pool.weights, pool -> pool.preferred))));
+    }
+
+    /** Ends the steering. Returns the engine's error, if the data path may still be steering. */
+    Optional<String> remove() {
+        long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
+        Optional<String> error = install(Steering.NONE);
+        // If the engine has accepted the command and only a write has failed, it repeats that write by itself.
+        while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
+            error = install(Steering.NONE);
+        }
+        return error;
+    }
+
+    /** Waits until the engine's next change, which may make room, or until the deadline. False if that has passed. */
+    private boolean awaitEngine(long deadline) {
+        Duration left = Duration.ofMillis(deadline - engine.now());
+        return left.isPositive()
+                && Interrupts.await(() -> engine.awaitAfter(engine.snapshot().generation(), left));
+    }
+
+    private Optional<String> install(Steering steering) {
+        try {
+            if (!steering.equals(current())) {
+                engine.submit(new Event.Steer(proxy, steering)).join();
+            }
+            return Optional.empty();
+        } catch (CompletionException refused) {
+            return Optional.of(String.valueOf(
+                    Optional.ofNullable(refused.getCause()).orElse(refused).getMessage()));
+        }
+    }
+
+    private Steering current() {
+        return engine.state().steering().getOrDefault(proxy, Steering.NONE);
+    }
+
+    /** Describes how the steering affects a target's new connections; empty if it does not. Thread-safe. */
+    Optional<String> describe(GroupName group, Endpoint target) {
+        return pools.stream()
+                .filter(pool -> pool.names.contains(group) && pool.weights.containsKey(target))
+                .map(pool -> pool.preferred)
+                .filter(preferred -> !preferred.isEmpty())
+                .map(preferred -> preferred.containsKey(target)
+                        ? "rebalancing: preferred for new connections"
+                        : "rebalancing: gets almost no new connections")
+                .findFirst();
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.rebalance;
+
+import io.weir.engine.facts.State;
+import io.weir.model.Endpoint;
+import io.weir.model.Mode;
+import io.weir.model.ProxyOption;
+import io.weir.node.rebalance.Rebalancer.NodeParts;
+import io.weir.node.rebalance.Rebalancer.NodeRole;
+import io.weir.stats.DataPathCounts.Failures;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.Failure;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Compares the node with its state at the start of a rebalance, to find a reason to stop early. */
+final class StopConditions {
+
+    private final NodeParts node;
+    private final ProxyGroups groups;
+    private final NodeRole role;
+    private final Set<Failures> failuresAtStart;
+
+    StopConditions(NodeParts node, ProxyGroups groups) {
+        this.node = node;
+        this.groups = groups;
+        this.role = node.role().get();
+        this.failuresAtStart = Set.copyOf(node.counts().failures());
+    }
+
+    Optional<String> reason() {
+        return change().or(this::newFailure);
+    }
+
+    /** Describes a change that has made the plan obsolete. */
+    private Optional<String> change() {
+        State state = node.engine().state();
+        Optional<ProxyGroups> current = node.engine()
+                .snapshot()
+                .proxy(groups.proxy().name())
+                .map(status -> new ProxyGroups(status, state, node.loads()));
+        if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
+            return Optional.of("the configuration has changed");
+        }
+        // If all targets fail at once, they keep their weights, and only the reasons for those weights change.
+        if (!current.get().hasSameTargets(groups)
+                || current.get().temporaryWeight().isPresent()) {
+            return Optional.of("a target has failed, or was drained, added or removed");
+        }
+        return node.role().get().equals(role)
+                ? Optional.empty()
+                : Optional.of("a VIP has moved, or a node has joined or left");
+    }
+
+    /** Detects a broken target that attracts the new connections. A health check may be slow, or not configured. */
+    private Optional<String> newFailure() {
+        Map<Place, Endpoint> preferred = new HashMap<>();
+        for (Pool pool : groups.pools.values()) {
+            pool.members.stream()
+                    .filter(member -> pool.preferred.containsKey(member.endpoint))
+                    .forEach(member -> preferred.put(new Place(groups.proxyNumber(), member.index), member.endpoint));
+        }
+        return node.counts().failures().stream()
+                .filter(count -> preferred.containsKey(count.place()))
+                .filter(count -> isCausedByTarget(count.failure()) && !failuresAtStart.contains(count))
+                .map(count -> "a new connection to " + preferred.get(count.place()) + " has failed: "
+                        + count.failure().meaning())
+                .findFirst();
+    }
+
+    private boolean isCausedByTarget(Failure failure) {
+        return switch (failure) {
+            case REFUSED, NO_TARGET, NO_PORT -> true;
+            // In direct return, the SYN of any port scanner counts as unanswered.
+            case UNANSWERED -> groups.proxy().option(ProxyOption.MODE) != Mode.DSR;
+            case LIMITED -> groups.settings().control().rateLimits().perTarget().isPresent();
+            case INCOMPLETE, DENIED -> false;
+        };
+    }
+}
