@@ -32,6 +32,9 @@ final class RebalanceEvent {
     /** The number of additional long-lived connections per service. It keeps a target below its connection limit. */
     private static final int EXTRA = 24;
 
+    /** With fewer connections per node, even an empty server can be within one connection of its share. */
+    private static final int ENOUGH = 6;
+
     /** A rebalance rightly stops when a handshake times out, for example one that an earlier event has interrupted. */
     private static final int TRIES = 10;
 
@@ -61,6 +64,7 @@ final class RebalanceEvent {
                 .filter(service -> !isRefused(service) && !service.isBackup(1))
                 .toList();
         unbalance(services, site.scenario.victim(Feature.REBALANCE));
+        boolean needsResets = services.stream().anyMatch(service -> remaining(service) >= ENOUGH * active.size());
 
         History.Period ending = history.begin(Rule.MAY_END, reset::contains);
         List<CompletableFuture<Void>> runs = services.stream()
@@ -70,7 +74,7 @@ final class RebalanceEvent {
                                 () -> rebalance(node, proxy, TRIES), Thread::startVirtualThread)))
                 .toList();
         runs.forEach(CompletableFuture::join);
-        if (reset.isEmpty() && !services.isEmpty()) {
+        if (reset.isEmpty() && needsResets) {
             throw OPERATIONS_SUCCEED.violated("no rebalance has reset a connection");
         }
         awaitEnd(reset::stream);
@@ -124,6 +128,13 @@ final class RebalanceEvent {
                 .toList();
         leaving.forEach(one -> one.finishing = true);
         awaitEnd(leaving::stream);
+    }
+
+    /** Counts the additional connections that are still open. By chance, most may have been on the emptied server. */
+    private long remaining(Service service) {
+        return extra.stream()
+                .filter(one -> one.plan.service().equals(service) && one.isOpenAtClient())
+                .count();
     }
 
     private void openLike(Plan plan) {
