@@ -16,7 +16,7 @@ import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
-import io.weir.node.rebalance.Pool.Member;
+import io.weir.node.rebalance.TargetPool.Member;
 import io.weir.policy.Weights.Reason;
 import io.weir.stats.TargetLoads;
 import io.weir.stats.TrackedFlows;
@@ -40,7 +40,7 @@ final class ProxyGroups {
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
     /** The pools by their effective weights. */
-    final Map<Map<Endpoint, Integer>, Pool> pools = new LinkedHashMap<>();
+    final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
     /** The groups that are left out, because the client's address selects their target. */
     final List<GroupName> persistent = new ArrayList<>();
@@ -87,7 +87,7 @@ final class ProxyGroups {
         }
         Map<Integer, Member> members = new HashMap<>();
         for (Map<Endpoint, Integer> weights : SteeredTables.weights(group, status.proxy(), state)) {
-            Pool pool = pools.computeIfAbsent(weights, _ -> new Pool(weights, indices, loads));
+            TargetPool pool = pools.computeIfAbsent(weights, _ -> new TargetPool(weights, indices, loads));
             pool.names.add(name);
             pool.members.forEach(member -> members.put(member.index, member));
         }

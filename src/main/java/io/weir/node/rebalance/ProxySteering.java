@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 
 /** Has the engine send a proxy's new connections to the targets that are below their share. */
-record ProxySteering(Engine engine, String proxy, List<Pool> pools, boolean isLeastConnections) {
+record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /** If the map of lookup tables is nearly full, the usual table fits only when a freed one expires, after 2 s. */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);

@@ -8,8 +8,8 @@ import io.weir.admin.Rebalances.RunningRebalance;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.Flow;
 import io.weir.model.Plural;
-import io.weir.node.rebalance.Pool.Member;
 import io.weir.node.rebalance.Rebalancer.NodeParts;
+import io.weir.node.rebalance.TargetPool.Member;
 import io.weir.policy.Imbalance;
 import java.time.Duration;
 import java.util.Collection;
@@ -45,7 +45,7 @@ final class Rebalance implements RunningRebalance {
     private final List<String> notes;
 
     /** The pools that have planned resets. */
-    private final List<Pool> unbalanced;
+    private final List<TargetPool> unbalanced;
 
     /** The members of those pools. All arrays of counts are in this order. */
     private final List<Member> members;
@@ -75,7 +75,7 @@ final class Rebalance implements RunningRebalance {
                 new ProxySteering(node.engine(), name, unbalanced, groups.algorithm() == Algorithm.LEAST_CONNECTIONS);
         unbalanced.forEach(pool -> pool.openAtStart = pool.open());
         int[] planned = Imbalance.limited(
-                unbalanced.stream().flatMapToInt(Pool::surplus).toArray(), maxResets);
+                unbalanced.stream().flatMapToInt(TargetPool::surplus).toArray(), maxResets);
         for (int i = 0; i < planned.length; i++) {
             members.get(i).planned = planned[i];
         }
@@ -104,9 +104,9 @@ final class Rebalance implements RunningRebalance {
         if (problem.isPresent()) {
             return stop(problem.get());
         }
-        int[] surplus = unbalanced.stream().flatMapToInt(Pool::resettable).toArray();
+        int[] surplus = unbalanced.stream().flatMapToInt(TargetPool::resettable).toArray();
         int left = IntStream.of(surplus).sum();
-        if ((left == 0 && unbalanced.stream().allMatch(Pool::isSettled))
+        if ((left == 0 && unbalanced.stream().allMatch(TargetPool::isSettled))
                 || nowMs - lastResetMs > RECONNECT_TIMEOUT.toMillis()) {
             return finish();
         }
@@ -142,10 +142,10 @@ final class Rebalance implements RunningRebalance {
     }
 
     private RebalanceView finish() {
-        if (unbalanced.stream().allMatch(Pool::isBalanced)) {
+        if (unbalanced.stream().allMatch(TargetPool::isBalanced)) {
             return end(RebalanceStatus.BALANCED, "the connections are balanced");
         }
-        int absent = unbalanced.stream().mapToInt(Pool::absent).sum();
+        int absent = unbalanced.stream().mapToInt(TargetPool::absent).sum();
         return end(
                 RebalanceStatus.INCOMPLETE,
                 "the shares are not reached: "
@@ -176,7 +176,7 @@ final class Rebalance implements RunningRebalance {
 
     private RebalanceView summary(RebalanceStatus status, String message) {
         List<RebalanceTargetView> targets =
-                groups.pools.values().stream().flatMap(Pool::views).toList();
+                groups.pools.values().stream().flatMap(TargetPool::views).toList();
         return new RebalanceView(name, status, message, planned(), reset(), targets, notes, List.of());
     }
 

@@ -57,7 +57,7 @@ final class StopConditions {
     /** Detects a broken target that attracts the new connections. A health check may be slow, or not configured. */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();
-        for (Pool pool : groups.pools.values()) {
+        for (TargetPool pool : groups.pools.values()) {
             pool.members.stream()
                     .filter(member -> pool.preferred.containsKey(member.endpoint))
                     .forEach(member -> preferred.put(new Place(groups.proxyNumber(), member.index), member.endpoint));

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * The targets of one lookup table, with the counts that a rebalance keeps for them. IPv4 and IPv6 targets form separate
  * pools, and routes with the same targets and weights share a pool.
  */
-final class Pool {
+final class TargetPool {
 
     /** One target of a pool. {@code index} is its index in the data path. */
     static final class Member {
@@ -46,7 +46,7 @@ final class Pool {
 
     private final TargetLoads loads;
 
-    Pool(Map<Endpoint, Integer> weights, Map<Endpoint, Integer> indices, TargetLoads loads) {
+    TargetPool(Map<Endpoint, Integer> weights, Map<Endpoint, Integer> indices, TargetLoads loads) {
         this.weights = weights;
         this.loads = loads;
         this.members = weights.keySet().stream()
