@@ -193,9 +193,12 @@ public final class Rack implements AutoCloseable {
         host(ROUTER, 1);
         plug(ROUTER, "eth0", "front", "router-0", 0);
         plug(ROUTER, "eth1", "back", "router-1", 0);
+        // Hash on addresses, protocol and ports (policy 3). Policy 1 would reuse the sending socket's hash, which a
+        // veth preserves. Linux changes that hash at each timeout, which would move the connection to another node.
         in(
                 ROUTER,
-                "sysctl -qw net.ipv4.fib_multipath_hash_policy=1 net.ipv6.fib_multipath_hash_policy=1;"
+                "sysctl -qw net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
+                        + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37;"
                         + " sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.eth1.rp_filter=0;"
                         + " ip addr add 192.0.2.1/24 dev eth0; ip addr add 2001:db8::1/64 dev eth0;"
                         + " ip addr add " + GATEWAY + "/24 dev eth1; ip addr add " + GATEWAY6 + "/64 dev eth1");
@@ -205,10 +208,6 @@ public final class Rack implements AutoCloseable {
                 CLIENT,
                 "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0 net.ipv6.conf.eth0.accept_redirects=0;"
                         + " ip route add " + VIP + " via 192.0.2.1; ip route add " + VIP6 + " via 2001:db8::1");
-        // A veth passes the sending socket's hash to the router, which uses it for ECMP in place of the packet's
-        // addresses and ports. Linux changes that hash at each timeout, which would move the connection to another
-        // node.
-        in(CLIENT, "sysctl -qw net.core.txrehash=0");
         in(BACKEND, "ip addr del 10.0.0.2/24 dev eth0; ip addr del 2001:db8:1::2/64 dev eth0");
         host(SECOND_BACKEND, 0);
         plug(SECOND_BACKEND, "eth0", "back", SECOND_BACKEND, 0);
