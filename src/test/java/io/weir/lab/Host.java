@@ -74,7 +74,7 @@ public final class Host {
         return namespace;
     }
 
-    String role() {
+    public String role() {
         return role;
     }
 

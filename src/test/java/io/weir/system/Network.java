@@ -141,12 +141,9 @@ final class Network {
         return link;
     }
 
-    /**
-     * Flushes the neighbour tables, as if their entries had expired. Affects the servers if {@code ofServers} is true,
-     * and otherwise the router and the client in the servers' network.
-     */
-    void flushNeighbourTables(boolean ofServers) {
-        (ofServers ? servers : List.of(router, neighbour)).forEach(host -> host.run("ip neighbour flush all"));
+    /** Returns the servers, or else the hosts that send the clients' packets to the nodes. */
+    List<Host> neighbours(boolean ofServers) {
+        return ofServers ? List.copyOf(servers) : List.of(router, neighbour);
     }
 
     /** Configures NAT and a firewall on the router for the clients of one service, if its features require them. */

@@ -147,7 +147,9 @@ record NodeEvents(Site site, History history) {
             // The test wants the clients and the servers to use different VRRP masters, so it flushes the neighbour
             // tables of only one group. If both groups sent new ARP requests, they would get the same replies and
             // choose the same master.
-            site.network.flushNeighbourTables(site.scenario.seed() % 2 == 0);
+            site.network
+                    .neighbours(site.scenario.seed() % 2 == 0)
+                    .forEach(host -> vrrp.expireNeighbourEntries(host, second));
             resolve = () -> vrrp.yieldTo(second);
         }
         moving.end();

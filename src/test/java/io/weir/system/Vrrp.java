@@ -1,16 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.system;
 
+import io.weir.lab.Await;
+import io.weir.lab.Host;
 import io.weir.system.Address.Family;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Simulates keepalived without preemption. The real keepalived would also move the VIPs whenever the test machine
  * stalls, and the test would report that move as a bug in Weir.
  */
 final class Vrrp implements Steering {
+
+    private static final Pattern NEIGHBOUR_ENTRY =
+            Pattern.compile("(?<address>\\S+) dev (?<device>\\S+) lladdr (?<mac>\\S+)");
 
     private final List<Node> nodes;
     private final List<Address> addresses = new ArrayList<>();
@@ -65,6 +74,32 @@ final class Vrrp implements Steering {
         node.host()
                 .run(forEachAddress("ip address add %1$s dev %3$s; ip address add %2$s dev %3$s preferred_lft 0")
                         + forEachAddress("arping -q -U -c 1 -I %3$s %1$s >/dev/null 2>&1 &"));
+    }
+
+    /**
+     * Waits until the host has received the node's announcements. Then deletes the host's neighbour entries for the
+     * floating addresses, as if they had expired. Each entry is deleted only once. "ip neighbour flush" would also delete
+     * the entries that traffic creates meanwhile, and both masters answer a host that asks twice.
+     */
+    void expireNeighbourEntries(Host host, Node announcer) {
+        String links = announcer.host().ip("link show");
+        Await.until(
+                host.role() + " has received the announcements of " + announcer,
+                () -> neighbourEntries(host).allMatch(entry -> links.contains(entry.group("mac"))));
+        host.ip(neighbourEntries(host)
+                .map(entry -> "neighbour delete " + entry.group("address") + " dev " + entry.group("device"))
+                .toArray(String[]::new));
+    }
+
+    private Stream<MatchResult> neighbourEntries(Host host) {
+        List<InetAddress> floating = addresses.stream()
+                .flatMap(address -> Stream.of(Family.values()).map(address::text))
+                .map(InetAddress::ofLiteral)
+                .toList();
+        return NEIGHBOUR_ENTRY
+                .matcher(host.ip("neighbour show"))
+                .results()
+                .filter(entry -> floating.contains(InetAddress.ofLiteral(entry.group("address"))));
     }
 
     /** Ends a split brain: the current master releases the VIPs, and {@code winner} becomes the only master. */
