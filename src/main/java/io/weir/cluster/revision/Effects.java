@@ -12,6 +12,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Rules;
 import io.weir.model.Target;
+import io.weir.model.TargetSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -68,10 +69,14 @@ public final class Effects {
         Stream.concat(after.keySet().stream(), before.keySet().stream())
                 .distinct()
                 .forEach(clients -> {
-                    long percent = moved(
-                            shares(changed.listen(), old, before.getOrDefault(clients, old.defaultGroup())),
-                            shares(changed.listen(), changed, after.getOrDefault(clients, changed.defaultGroup())));
-                    if (percent > 0) {
+                    Map<Destination, Double> from =
+                            shares(changed.listen(), old, before.getOrDefault(clients, old.defaultGroup()));
+                    Map<Destination, Double> to =
+                            shares(changed.listen(), changed, after.getOrDefault(clients, changed.defaultGroup()));
+                    long percent = moved(from, to);
+                    if (!from.equals(to) && (hasSource(from) || hasSource(to))) {
+                        parts.add("the split of new connections" + clients + " changes");
+                    } else if (percent > 0) {
                         parts.add(percent + " % of new connections" + clients + " go elsewhere");
                     }
                 });
@@ -84,6 +89,11 @@ public final class Effects {
                 .forEach(route -> groups.put(" from " + route.source().text(), route.group()));
         proxy.sniRoutes().forEach(route -> groups.put(" for " + route.hostname(), route.group()));
         return groups;
+    }
+
+    /** A source's real share depends on the targets that it lists, which the configuration does not show. */
+    private static boolean hasSource(Map<Destination, Double> shares) {
+        return shares.keySet().stream().map(TargetSource::of).anyMatch(Optional::isPresent);
     }
 
     private static long moved(Map<Destination, Double> before, Map<Destination, Double> after) {
@@ -107,6 +117,7 @@ public final class Effects {
                 .toList();
         double sum = Math.max(1, serving.stream().mapToInt(Target::weight).sum());
         return serving.stream()
+                .filter(target -> target.weight() > 0)
                 .collect(Collectors.toMap(Target::destination, target -> target.weight() / sum, Double::sum));
     }
 }

@@ -89,6 +89,9 @@ public final class IneffectiveSettings {
         return desired.proxies().stream()
                 .flatMap(
                         proxy -> proxy.groups()
+                                .filter(group -> group.targets().stream() // a source's weight is not its share
+                                        .allMatch(target -> TargetSource.of(target.destination())
+                                                .isEmpty()))
                                 .map(group -> group.targets().stream()
                                         .filter(target -> !group.options(target).backup())
                                         .map(Target::weight)

@@ -54,4 +54,15 @@ class EffectsTest {
         assertThat(Effects.between(two, web("\"10.0.0.1:80\""), Map.of("web", 120L)))
                 .containsExactly("web: 50 % of new connections go elsewhere; 120 connections stay on a removed target");
     }
+
+    @Test
+    void a_group_with_a_source_gets_no_percentage() {
+        Desired file = web("{:file \"web.txt\"}");
+
+        assertThat(Effects.between(file, web("{:file \"web.txt\"} \"10.0.0.3:80\""), Map.of()))
+                .containsExactly("web: the split of new connections changes");
+        assertThat(Effects.between(two, file, Map.of())).containsExactly("web: the split of new connections changes");
+        assertThat(Effects.between(file, fullNat("{:file \"web.txt\"}"), Map.of()))
+                .isEmpty();
+    }
 }

@@ -168,4 +168,11 @@ final class IneffectiveSettingsTest {
                                         + " is taken for a host name; if an address is meant, correct it")
                                 : java.util.List.of());
     }
+
+    @Test
+    void the_weight_of_a_source_is_not_taken_for_a_percentage() {
+        String proxy =
+                "{:name \"p\" :listen {:port 80} :default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.2\" :port 80 :weight 45}]}";
+        assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy, ""))).isEmpty();
+    }
 }
