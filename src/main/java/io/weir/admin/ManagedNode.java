@@ -93,7 +93,7 @@ public record ManagedNode(
 
     /** Refuses a request whose targets name a new file. API callers must not make the node read arbitrary files. */
     public void requireKnownFiles(Stream<Target> targets) {
-        FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets)
+        FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets, settings())
                 .ifPresent(why -> {
                     throw HttpError.invalid("", why);
                 });

@@ -53,14 +53,17 @@ public final class FilePaths {
     }
 
     /** Returns an error if one of the wanted targets is a file that no running proxy uses. */
-    public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted) {
+    public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted, Settings settings) {
         return TargetSource.files(wanted)
                 .distinct()
                 .filter(file -> TargetSource.files(running.stream().flatMap(Proxy::targets))
                         .noneMatch(file::equals))
                 .findFirst()
                 .map(file -> "only the configuration file may name the file " + file
-                        + ": write it there and run 'weir reload', or send the targets");
+                        + (settings.revisions()
+                                ? ": add it with 'weir edit' or 'weir apply'"
+                                : ": write it there and run 'weir reload'")
+                        + ", or send the targets");
     }
 
     /** Returns the value of every setting of type {@link Path}, by name. New settings are found automatically. */

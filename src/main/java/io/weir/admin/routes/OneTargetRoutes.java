@@ -7,6 +7,7 @@ import io.weir.admin.ManagedNode;
 import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.model.Desired;
+import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
@@ -115,11 +116,25 @@ record OneTargetRoutes(ManagedNode node) {
                 .filter(target -> target.destination().text().equalsIgnoreCase(canonical)
                         || group.options(target).name().equals(Optional.of(text)))
                 .findFirst()
-                .orElseThrow(() -> new HttpError(
-                        404,
-                        "unknown-target",
-                        "the :default-target of '" + proxy.name() + "' has no " + text
-                                + ": write it as 'weir history current' does"));
+                .orElseThrow(() -> discovered(canonical, proxy)
+                        .orElseGet(() -> new HttpError(
+                                404,
+                                "unknown-target",
+                                "the :default-target of '" + proxy.name() + "' has no " + text
+                                        + ": write it as 'weir history current' does")));
+    }
+
+    /** Refuses a change of a discovered target. This is no 404, which would let {@code --if-needed} report success. */
+    private Optional<HttpError> discovered(String target, Proxy proxy) {
+        return node.operations().proxies().find(proxy.name()).stream()
+                .flatMap(status -> status.targets().stream())
+                .filter(status -> status.endpoint().map(Endpoint::toString).equals(Optional.of(target)))
+                .flatMap(status -> TargetSource.of(status.target().destination()).stream())
+                .findFirst()
+                .map(source -> HttpError.invalid(
+                        "",
+                        target + " comes from " + source.text() + ": change it there, or run 'weir drain " + target
+                                + "' to stop its new connections"));
     }
 
     private Target parsed(String text, Proxy proxy) {

@@ -42,7 +42,8 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
                 : FilePaths.moved(reload.running(), wanted.desired());
         FilePaths.newTargetFile(
                         reload.running().proxies(),
-                        wanted.desired().proxies().stream().flatMap(Proxy::targets))
+                        wanted.desired().proxies().stream().flatMap(Proxy::targets),
+                        own)
                 .ifPresent(why -> moved.put("proxies", why));
         if (!moved.isEmpty()) {
             throw wanted.file().wrong(moved);

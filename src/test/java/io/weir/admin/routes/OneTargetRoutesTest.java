@@ -4,7 +4,14 @@ package io.weir.admin.routes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.admin.Rig;
+import io.weir.config.ConfigFile;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Listing;
+import io.weir.model.Endpoint;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -44,5 +51,31 @@ class OneTargetRoutesTest {
                 .isEqualTo(422);
         assertThat(rig.put(TARGETS + "10.0.0.1:8080", "").statusCode()).isEqualTo(422);
         assertThat(rig.configurations.changed).isNull();
+    }
+
+    @Test
+    void a_new_file_is_refused_with_the_commands_that_accept_it() {
+        assertThat(rig.post(TARGETS + "file:new.txt", "").body()).contains("'weir reload'");
+
+        rig.operations.replace(
+                ConfigFile.parse(Rig.WEB.replace("{:proxies", "{:settings {:revisions true} :proxies"), "web.edn"));
+        assertThat(rig.post(TARGETS + "file:new.txt", "").body())
+                .contains("'weir edit' or 'weir apply'")
+                .doesNotContain("reload");
+    }
+
+    @Test
+    void changing_a_discovered_target_is_refused_with_the_name_of_its_source() {
+        var member = new Listing.Member(Endpoint.of("10.0.0.23", 8080), 100, 0, Optional.empty());
+        rig.engine.tell(new Event.Discovered(Map.of("srv:a", new Listing(List.of(member), Set.of()))));
+        rig.operations.replace(
+                ConfigFile.parse(Rig.WEB.replace(":ip \"10.0.0.2\" :port 8080", ":srv \"a\""), "web.edn"));
+
+        assertThat(List.of(rig.delete(TARGETS + "10.0.0.23:8080"), rig.put(TARGETS + "10.0.0.23:8080?weight=1", "")))
+                .allSatisfy(refusal -> {
+                    assertThat(refusal.statusCode()).isEqualTo(422);
+                    assertThat(refusal.body()).contains("comes from srv:a", "'weir drain 10.0.0.23:8080'");
+                });
+        assertThat(rig.delete(TARGETS + "10.0.0.24:8080").statusCode()).isEqualTo(404);
     }
 }
