@@ -6,11 +6,11 @@ import io.weir.engine.Notice.HealthNotice;
 import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
-import io.weir.engine.facts.CheckResults;
 import io.weir.engine.facts.State;
 import io.weir.engine.plan.ImagePlan;
 import io.weir.engine.plan.SnapshotBuilder;
 import io.weir.model.Feed;
+import io.weir.model.ProxyTarget;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -100,10 +100,22 @@ final class SnapshotPublisher {
         if (!changes.isEmpty()) {
             routes.tell(changes);
         }
-        publishNotices(before, latest, state.checks());
+        publishNotices(before, latest, state);
     }
 
-    private void publishNotices(Snapshot before, Snapshot after, CheckResults checks) {
+    /**
+     * Whether a source has removed the target. The engine keeps its state for a while, and a peer that stops checking it
+     * withdraws its failure by reporting it as healthy.
+     */
+    private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
+        return state.observed().sources().values().stream()
+                        .anyMatch(listing -> listing.former().contains(target.endpoint()))
+                && snapshot.proxy(target.proxy()).stream()
+                        .flatMap(ProxyStatus::endpoints)
+                        .noneMatch(target.endpoint()::equals);
+    }
+
+    private void publishNotices(Snapshot before, Snapshot after, State state) {
         if (!notices.hasListeners()) {
             return;
         }
@@ -111,7 +123,9 @@ final class SnapshotPublisher {
             if (notice instanceof HealthNotice(var target, var status, String _)) {
                 HealthStatus health =
                         Objects.requireNonNull(after.conditions().health().get(target));
-                notices.tell(new HealthNotice(target, status, checks.text(target, health)));
+                if (!isRemoved(target, after, state)) {
+                    notices.tell(new HealthNotice(target, status, state.checks().text(target, health)));
+                }
             } else {
                 notices.tell(notice);
             }

@@ -3,13 +3,20 @@ package io.weir.engine.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.engine.Notice.HealthNotice;
 import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Listing;
 import io.weir.model.Endpoint;
+import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Subscription;
 import io.weir.policy.HealthTrack.Status;
+import io.weir.policy.HybridTime;
+import io.weir.policy.SharedFact;
 import io.weir.testing.Edns;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -189,5 +196,30 @@ class DiscoveredTargetsTest {
 
         assertThat(weights()).containsExactly(200, 0);
         assertThat(lastReason()).contains("needs the listener's port");
+    }
+
+    @Test
+    void a_removed_target_is_not_reported_as_healthy_when_a_peer_withdraws_its_failure() throws InterruptedException {
+        apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
+        checked(Status.UNHEALTHY, 1, 2);
+        ProxyTarget removed = new ProxyTarget("db", server(2));
+        var withdrawal = new SharedFact.Health(true, "", new HybridTime(1, 0, new NodeId("lb-2")));
+
+        try (Subscription<HealthNotice> notices = rig.engine.subscribe(8, HealthNotice.class)) {
+            list(Set.of(server(2)), member(1, 100, 0));
+            rig.tell(new Event.HealthChanged(Map.of(removed, Optional.empty())));
+            rig.tell(new ClusterUpdate(
+                    new NodeId("lb-1"),
+                    Map.of(removed, withdrawal),
+                    Map.of(),
+                    Map.of(),
+                    Map.of(),
+                    Map.of(),
+                    Optional.empty()));
+            checked(Status.HEALTHY, 1);
+
+            assertThat(notices.next(Duration.ZERO))
+                    .contains(new HealthNotice(new ProxyTarget("db", server(1)), Status.HEALTHY, ""));
+        }
     }
 }
