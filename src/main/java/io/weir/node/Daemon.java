@@ -138,8 +138,9 @@ public final class Daemon implements Configurations, AutoCloseable {
                         .write(StoredList.usedBy(desired).values()));
     }
 
-    private static void recordConfigProblems(List<Outage> outages, LineFile file) {
+    static void recordConfigProblems(List<Outage> outages, LineFile file) {
         Set<Outage.Kind> kinds = EnumSet.range(Outage.Kind.CONFIG_DIFFERS, Outage.Kind.REVISION_FORK);
+        kinds.addAll(List.of(Outage.Kind.DISCOVERY_FAILED, Outage.Kind.TARGETS_DIFFER));
         List<String> lines = outages.stream()
                 .filter(outage -> kinds.contains(outage.kind()))
                 .map(Outage::text)
