@@ -87,7 +87,11 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                         .query("sni", "the server name in the TLS hello")
                         .returns(
                                 Explanation.class,
-                                request -> node.diagnosis().explain(question(request), node.cluster()::nameOf)),
+                                request -> node.diagnosis()
+                                        .explain(
+                                                question(request),
+                                                node.cluster()::nameOf,
+                                                node.rebalances()::steering)),
                 Route.post("trace", "Trace packets as server-sent events; the event 'omitted' counts skipped packets")
                         .query("client", "filter by client prefix")
                         .query("proxy", "filter by proxy")

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.stats.diagnosis;
 
+import io.weir.engine.GroupName;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.Plural;
 import io.weir.model.ProxyOption;
@@ -20,6 +22,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -84,8 +87,16 @@ public record Diagnosis(
                 .toList();
     }
 
-    /** Explains how a connection would be handled. {@code nameOf} returns a peer's display name. */
-    public Explanation explain(Question question, Function<NodeId, String> nameOf) {
+    /**
+     * Explains how a connection would be handled.
+     *
+     * @param nameOf returns a peer's display name
+     * @param steering describes how a running rebalance affects a target; empty if it does not
+     */
+    public Explanation explain(
+            Question question,
+            Function<NodeId, String> nameOf,
+            BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         Snapshot snapshot = snapshots.get();
         int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
         // A listener without an address matches by ingress interface, which is unknown here. Assume that routing is
@@ -110,7 +121,7 @@ public record Diagnosis(
                 && inspection.interfaceTo(question.vip().address()).orElse(0) != routeInterface) {
             arrival += " (only if this host has the destination address; at present it does not)";
         }
-        return new Explainer(snapshot, question, inspection.predict(question, hook.index()))
+        return new Explainer(snapshot, question, inspection.predict(question, hook.index()), steering)
                 .explanation(arrival, nameOf, recentFailures(question));
     }
 }

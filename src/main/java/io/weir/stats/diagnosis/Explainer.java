@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.stats.diagnosis;
 
+import io.weir.engine.GroupName;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
@@ -29,6 +30,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -69,12 +71,18 @@ final class Explainer {
     private final Snapshot snapshot;
     private final Question question;
     private final Prediction prediction;
+    private final BiFunction<GroupName, Endpoint, Optional<String>> steering;
     private final List<Explanation.Step> steps = new ArrayList<>();
 
-    Explainer(Snapshot snapshot, Question question, Prediction prediction) {
+    Explainer(
+            Snapshot snapshot,
+            Question question,
+            Prediction prediction,
+            BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         this.snapshot = snapshot;
         this.question = question;
         this.prediction = prediction;
+        this.steering = steering;
     }
 
     Explanation explanation(String arrival, Function<NodeId, String> nameOf, List<String> failures) {
@@ -204,6 +212,9 @@ final class Explainer {
         List<TargetStatus> group = named.map(SniRouteStatus::targets)
                 .or(() -> source.map(RouteStatus::targets))
                 .orElse(status.targets());
+        String proxy = status.proxy().name();
+        GroupName name = named.map(route -> GroupName.of(proxy, route.route()))
+                .orElse(new GroupName(proxy, source.map(route -> route.route().source())));
         group.forEach(target -> step(
                 "group",
                 target.endpoint()
@@ -213,7 +224,10 @@ final class Explainer {
                                                 .orElse(""))
                                 .orElse(target.target().destination().text())
                         + " has the weight " + target.weight()
-                        + ": " + target.reason().text()));
+                        + ": "
+                        + target.endpoint()
+                                .flatMap(endpoint -> steering.apply(name, endpoint))
+                                .orElse(target.reason().text())));
     }
 
     private Optional<Cidr> longestMatch(List<Cidr> prefixes) {

@@ -6,14 +6,18 @@ import static io.weir.model.Protocol.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
+import io.weir.engine.GroupName;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.policy.Weights;
 import io.weir.stats.diagnosis.Prediction.Choice;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +38,11 @@ class ExplainerTest {
     private static final String SOURCE = "10.9.0.1";
 
     /** A node with one dual-stack proxy, which has two IPv4 targets with connection limits. */
-    private record Node(String keys, String settings) {
+    private record Node(String keys, String settings, Map<Endpoint, String> steering) {
+
+        Node(String keys, String settings) {
+            this(keys, settings, Map.of());
+        }
 
         Snapshot snapshot() {
             Desired desired = ConfigFile.parse("""
@@ -44,11 +52,21 @@ class ExplainerTest {
                                                  {:ip "2001:db8:2::1" :port 80}]}]
                      :settings {%s}}
                     """.formatted(keys, settings), "weir.edn");
+            Proxy proxy = desired.proxies().getFirst();
+            List<TargetStatus> targets = proxy.targets()
+                    .limit(2)
+                    .map(target -> new TargetStatus(
+                            target,
+                            Optional.of(Endpoint.parse(target.destination().text())),
+                            0,
+                            100,
+                            new Weights.Reason.Configured()))
+                    .toList();
             return new Snapshot(
                     1,
                     true,
                     Optional.of(desired.settings()),
-                    List.of(new ProxyStatus(desired.proxies().getFirst(), 0, List.of(), List.of())),
+                    List.of(new ProxyStatus(proxy, 0, targets, List.of())),
                     List.of(),
                     Map.of(0, Endpoint.of("10.0.0.1", 80), 1, Endpoint.of("10.0.0.2", 80)),
                     Map.of(0, "web"),
@@ -80,8 +98,13 @@ class ExplainerTest {
                     Optional.of(source).filter(text -> !text.isEmpty()).map(text -> peer(text, 0)),
                     Optional.empty(),
                     Optional.empty());
-            Explanation explanation =
-                    new Explainer(snapshot(), question, prediction).explanation("", NodeId::toString, List.of());
+            Explanation explanation = new Explainer(
+                            snapshot(),
+                            question,
+                            prediction,
+                            (group, target) -> Optional.ofNullable(steering.get(target))
+                                    .filter(_ -> group.equals(new GroupName("web", Optional.empty()))))
+                    .explanation("", NodeId::toString, List.of());
             return explanation.steps().stream()
                     .filter(one -> one.name().equals(step))
                     .map(Explanation.Step::text)
@@ -180,5 +203,12 @@ class ExplainerTest {
         assertThat(node.explain("size", UDP, "2001:db8:1::7", Choice.HASH, SOURCE))
                 .isEmpty();
         assertThat(new Node("", "").explain("size", UDP)).isEmpty();
+    }
+
+    @Test
+    void explain_shows_how_a_rebalance_steers_a_target() {
+        assertThat(new Node("", "", Map.of(Endpoint.of("10.0.0.1", 80), "rebalancing")).explain("group", TCP))
+                .containsExactly(
+                        "10.0.0.1:80 has the weight 100: rebalancing", "10.0.0.2:80 has the weight 100: as configured");
     }
 }
