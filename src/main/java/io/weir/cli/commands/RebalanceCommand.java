@@ -28,8 +28,9 @@ import picocli.CommandLine.Parameters;
                     + "connections go to the underloaded targets. Use it after adding a server, if the clients "
                     + "reconnect by themselves. It shows its plan and asks for confirmation. Ctrl-C stops it.",
             "",
-            "Exit codes: 0 the connections are balanced, or --dry-run; 1 refused, not confirmed, stopped, or the "
-                    + "shares were not reached; 2 there is no terminal to confirm on; 3 no node responds.",
+            "Exit codes: 0 the connections are balanced, or --dry-run; 1 refused, not confirmed, stopped by the node, "
+                    + "or the shares were not reached; 2 there is no terminal to confirm on; 3 no node responds; "
+                    + "130 Ctrl-C.",
             "",
             "Example: weir rebalance db --rate 10"
         })
@@ -54,6 +55,7 @@ final class RebalanceCommand extends NodeCommand {
     private int rate = Rebalances.DEFAULT_RATE;
 
     private long linesPrinted;
+    private volatile int resets;
     private int exitCode = ExitCode.FAILED;
 
     @Override
@@ -82,7 +84,7 @@ final class RebalanceCommand extends NodeCommand {
                                 + " without confirmation")) {
             throw new CommandFailure(ExitCode.FAILED, "no connection was reset");
         }
-        if (!node.stream(path + "?rate=" + rate + "&max-resets=" + plan.planned(), this::isRunning)) {
+        if (!follow(node, path + "?rate=" + rate + "&max-resets=" + plan.planned())) {
             throw new CommandFailure(
                     ExitCode.FAILED,
                     "the connection to the node was lost, which ends the resets; if its process has died, start it"
@@ -91,9 +93,29 @@ final class RebalanceCommand extends NodeCommand {
         return exitCode;
     }
 
+    /** Runs the rebalance. After Ctrl-C, the node may finish one more step before it notices the disconnect. */
+    private boolean follow(NodeClient node, String request) {
+        Thread interrupted = Thread.ofPlatform().unstarted(() -> {
+            err().println("interrupted after at least " + Plural.of(resets, "reset")
+                    + "; the node's log has the final number");
+            err().flush();
+        });
+        Runtime.getRuntime().addShutdownHook(interrupted);
+        try {
+            return node.stream(request, this::isRunning);
+        } finally {
+            try {
+                Runtime.getRuntime().removeShutdownHook(interrupted);
+            } catch (IllegalStateException exiting) {
+                // The hook is already running.
+            }
+        }
+    }
+
     /** Prints a progress report or the result. */
     private boolean isRunning(JsonNode event) {
         RebalanceView view = ViewReader.read(event, RebalanceView.class);
+        resets = view.reset();
         if (view.status() != RebalanceStatus.RUNNING) {
             show(event, () -> {
                 printTargets(view, "RESET", out());

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cli.ExitCode;
 import io.weir.stats.TrackedFlows.TrackedFlow;
+import io.weir.testing.BuiltProgram;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RebalanceCommandTest extends NodeCommandFixture {
@@ -71,5 +75,25 @@ class RebalanceCommandTest extends NodeCommandFixture {
         assertThat(run("rebalance", "wep")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).contains("the nearest known one is web");
         assertThat(run("rebalance", "web", "--rate", "0")).isEqualTo(ExitCode.USAGE);
+    }
+
+    /** The first step resets 2 connections, and the second step blocks. SIGTERM ends a JVM in the same way as Ctrl-C. */
+    @Test
+    @Tag("slow")
+    void an_interrupted_rebalance_prints_the_number_of_resets() throws IOException {
+        Semaphore resets = new Semaphore(2);
+        rig.flows.afterEnd = _ -> resets.acquireUninterruptibly();
+        ProcessBuilder command = new ProcessBuilder(BuiltProgram.words("rebalance", "web", "--yes"));
+        command.environment().put("WEIR_URL", rig.admin.url());
+        Process process = command.redirectErrorStream(true).start();
+        try (BufferedReader output = process.inputReader()) {
+            assertThat(output.lines().anyMatch(line -> line.startsWith("reset 2 of 4")))
+                    .isTrue();
+            process.toHandle().destroy();
+            assertThat(output.lines()).anyMatch(line -> line.startsWith("interrupted after at least 2 resets"));
+        } finally {
+            resets.release(2);
+            process.destroyForcibly();
+        }
     }
 }
