@@ -55,9 +55,14 @@ abstract sealed class Conversation implements AutoCloseable {
     }
 
     static Conversation udp(Host from, InetAddress local, String to, int port) throws IOException {
+        return udp(from, new InetSocketAddress(local, 0), to, port);
+    }
+
+    /** Opens a UDP socket at {@code local}. A wildcard address or port 0 lets the kernel choose. */
+    static Conversation udp(Host from, InetSocketAddress local, String to, int port) throws IOException {
         DatagramChannel channel = from.in(DatagramChannel::open);
-        if (!local.isAnyLocalAddress()) {
-            channel.bind(new InetSocketAddress(local, 0));
+        if (!local.getAddress().isAnyLocalAddress() || local.getPort() != 0) {
+            channel.bind(local);
         }
         channel.connect(new InetSocketAddress(InetAddress.ofLiteral(to), port));
         return new Udp(channel);

@@ -39,6 +39,12 @@ class LocalClientsTest {
     private static Program node;
     private static DetachCheck detach;
 
+    /**
+     * Each UDP client gets a new port. Weir refuses a datagram if an earlier flow from the same port leads to the same
+     * target through another listener.
+     */
+    private static int nextUdpPort = 40_000;
+
     @BeforeAll
     static void build() {
         office = new Office(XdpMode.NATIVE);
@@ -84,7 +90,8 @@ class LocalClientsTest {
     private static void assertServed(At address, int port, String server) throws IOException {
         for (String ip : address.both()) {
             try (Conversation tcp = Conversation.tcp(office.balancer, ip, port);
-                    Conversation udp = Conversation.udp(office.balancer, ip, port)) {
+                    Conversation udp =
+                            Conversation.udp(office.balancer, new InetSocketAddress(nextUdpPort++), ip, port)) {
                 assertThat(tcp.seen().server()).as("TCP to %s:%d", ip, port).isEqualTo(server);
                 assertThat(udp.seen().server()).as("UDP to %s:%d", ip, port).isEqualTo(server);
             }

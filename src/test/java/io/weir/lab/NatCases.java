@@ -46,6 +46,7 @@ abstract class NatCases {
     private static final int IPERF_PORT = 5201;
     private static final int NC_PORT = 5202;
     private static final int SOCAT_PORT = 5203;
+    private static final int PORTS_PER_CASE = 200;
     private static final int CLIENTS = 40;
     private static final int CONNECTIONS = 1000;
     private static final int BYTES = 16 << 20;
@@ -58,6 +59,7 @@ abstract class NatCases {
 
     private final Site site;
     private final Weir weir;
+    private int nextClientPort = 61_000;
 
     NatCases(Site site, Weir weir) {
         this.site = site;
@@ -154,10 +156,18 @@ abstract class NatCases {
     })
     void a_listener_without_a_vip_accepts_every_address_that_is_not_another_listeners_vip(
             String address, int port, String server) {
-        assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), address, port)))
-                .containsExactly(Map.entry(server, 10));
-        assertThat(Crowd.ask(10, () -> Conversation.udp(site.client(), address, port)))
-                .containsExactly(Map.entry(server, 10));
+        // Each case has its own client ports. Weir refuses a datagram if an earlier flow from the same port leads to
+        // the same target through another address.
+        site.client().usePorts(nextClientPort, PORTS_PER_CASE);
+        nextClientPort += PORTS_PER_CASE;
+        try {
+            assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), address, port)))
+                    .containsExactly(Map.entry(server, 10));
+            assertThat(Crowd.ask(10, () -> Conversation.udp(site.client(), address, port)))
+                    .containsExactly(Map.entry(server, 10));
+        } finally {
+            site.client().usePorts(32_768, 28_000);
+        }
     }
 
     @ParameterizedTest(name = "{0} is led to {2}")

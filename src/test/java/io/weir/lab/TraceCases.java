@@ -140,7 +140,11 @@ abstract class TraceCases {
                         String.join(" ", weir.words("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
                                 + " | tshark -r - -T fields -e frame.comment");
         piped.await(line -> line.contains("tracing"));
-        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 91)).ask();
+        // The kernel might choose the port of an open connection to the same target, which Weir would refuse.
+        InetSocketAddress unused = new InetSocketAddress(Site.CLIENT_V4, 27_000);
+        site.lab()
+                .closes(Conversation.tcp(site.client(), unused, Site.VIP_V4, 91, 10_000))
+                .ask();
 
         assertThat(piped.finish())
                 .satisfiesExactly(
