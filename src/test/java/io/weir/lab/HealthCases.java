@@ -30,7 +30,9 @@ abstract class HealthCases {
 
     @Test
     void a_killed_server_gets_no_connections_after_failed_checks_and_regains_its_weight_in_steps() {
-        ControlSite control = shared.withNewService(2, "", settings(""));
+        // The test must see every step, so a step must last longer than a stall of a busy machine.
+        ControlSite control =
+                shared.withNewService(2, "", settings("").replace(":recovery-step-sec 1", ":recovery-step-sec 3"));
         Console console = control.console();
         awaitFirstChecks(console);
 

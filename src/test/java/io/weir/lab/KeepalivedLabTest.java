@@ -108,6 +108,7 @@ class KeepalivedLabTest {
         weir.write(good.replace(":max-connections", ":max-conections"));
         assertThat(command("reload").status()).isEqualTo(2);
         node.await(line -> line.contains("outage vip_missing: the VIP " + VIP + " was removed from vrrp.90"));
+        node.await(line -> line.contains("outage forwarding_off: ") && line.contains("back1"));
 
         weir.write(good);
         assertThat(String.join("\n", command("status").output()))
