@@ -16,7 +16,7 @@
 
 /*
  * Returns the mark with the time of the connection's first packet, and creates the mark if necessary. Returns NULL if
- * other connections have taken all of its slots within the last second.
+ * other connections have taken all of this connection's slots within the last second.
  */
 static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
 {

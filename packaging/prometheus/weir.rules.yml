@@ -223,7 +223,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} discovers other targets than a peer"
+          summary: "{{ $labels.instance }} and a peer discover different targets"
           description: "A failover would change the service. Compare weir status on both nodes."
 
       - alert: WeirConfigUnsaved

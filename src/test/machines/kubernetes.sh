@@ -42,7 +42,7 @@ copy() { in_machine "$1" tar -cPf - "${@:3}" | in_machine "$2" tar -xPf -; }
 
 give_kubeconfig() { in_machine "$1" cat /etc/kubernetes/admin.conf | in_machine "$2" sh -c 'cat >/root/.kube/config'; }
 
-# Starts a further API server with the keys of the first, which "kubeadm join --control-plane" would fetch.
+# Starts another API server with the keys of the first, which "kubeadm join --control-plane" would fetch.
 join() {
     copy "$1" "$2" /etc/kubernetes/pki/{ca.crt,ca.key,sa.key,sa.pub,front-proxy-ca.crt,front-proxy-ca.key}
     type_on "$2" "kubeadm init --control-plane-endpoint 192.0.2.80:6443 --apiserver-advertise-address $3"
@@ -67,7 +67,7 @@ start_watch() {
         kubectl get namespaces --watch --output name
     await "the watch $1 has listed the namespaces" grep -x namespace/default "$SHARED/watch-$1"
     socket_of[$1]=$(socket "$1")
-    [[ ${socket_of[$1]} =~ ^[0-9.:]+\ ino:[0-9]+$ ]] || fail "the watch $1 has not exactly one connection: ${socket_of[$1]}"
+    [[ ${socket_of[$1]} =~ ^[0-9.:]+\ ino:[0-9]+$ ]] || fail "the watch $1 does not have exactly one connection: ${socket_of[$1]}"
 }
 
 # Starts a watch on each of these hosts, at the given API server. The watches are named HOST-at-ADDRESS.

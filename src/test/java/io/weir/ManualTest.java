@@ -63,7 +63,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** This line limit applies to the step-by-step guides. The scripts in {@code src/test/machines} run their commands. */
+    /** This line limit applies to the step-by-step guides. Scripts in {@code src/test/machines} run their commands. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -9,7 +9,7 @@ import java.util.Optional;
 /** Resets the surplus connections of a proxy's overloaded targets, so that their clients reconnect to the others. */
 public interface Rebalances {
 
-    /** Resets per second. */
+    /** The default number of resets per second. */
     int DEFAULT_RATE = 50;
 
     int MAX_RATE = 10_000;
@@ -34,8 +34,8 @@ public interface Rebalances {
     record RebalanceTargetView(String group, String targetId, int connections, int share, int planned, int reset) {}
 
     /**
-     * @param planned the number of resets that will not be exceeded
-     * @param targets empty in progress reports
+     * @param planned the maximum number of resets
+     * @param targets the counts of each target; empty in progress reports
      * @param notes limitations that the operator should know before confirming
      * @param clients the addresses and ports of the clients that were reset since the previous report
      */
@@ -55,7 +55,7 @@ public interface Rebalances {
         /** @param nowMs the time of a monotonic clock */
         RebalanceView step(long nowMs);
 
-        /** Ends the rebalance unless it has ended, and returns its result. Always call this method in the end. */
+        /** Ends the rebalance if it is still running, and returns its result. Callers must always call this last. */
         RebalanceView stop(String why);
     }
 

@@ -227,7 +227,10 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** Reads the files of targets. A text that is not from a file may be untrusted, so its files are not opened. */
+    /**
+     * Returns a warning for each unusable file of targets. A configuration that does not come from a file may be
+     * untrusted, so the files that it names are not opened.
+     */
     private List<ConfigFinding> unusableTargetFiles(Map<String, String> hosts) {
         Map<String, String> problems = new TreeMap<>();
         hosts.forEach((key, host) -> TargetSource.parse(host)

@@ -52,7 +52,7 @@ public final class FilePaths {
         return errors;
     }
 
-    /** Returns an error if one of the wanted targets is a file that no running proxy uses. */
+    /** Returns an error if {@code wanted} names a file of targets that no running proxy uses. */
     public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted, Settings settings) {
         return TargetSource.files(wanted)
                 .distinct()

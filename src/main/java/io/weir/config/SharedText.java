@@ -118,7 +118,10 @@ public final class SharedText {
         return file;
     }
 
-    /** Returns an error for each file of targets that a revision may not name. No revision has a copy of such a file. */
+    /**
+     * Returns an error for each file of targets outside the allowed directory. Unlike access lists, these files are
+     * never stored in a revision, so there is no exception for a stored copy.
+     */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
         Map<String, String> errors = new LinkedHashMap<>();
         if (TargetSource.files(file.desired().proxies().stream().flatMap(Proxy::targets))

@@ -52,7 +52,7 @@ public final class TargetFile {
         this.file = file;
     }
 
-    /** Says why a file cannot be used, with its path and line, and what to do. */
+    /** The file cannot be used. The message has its path, the line, the reason and what to do. */
     public static final class InvalidFileException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -68,7 +68,7 @@ public final class TargetFile {
                 .orElseGet(() -> Path.of(location).toAbsolutePath());
     }
 
-    /** Returns the reason for refusing a change that adds a host name without an address, or a source without a list. */
+    /** Returns the error for a change that adds a host name without an address, or an unreadable source. */
     public static String unresolved(String host) {
         return TargetSource.parse(host)
                 .map(source -> source.kind() == TargetSource.Kind.FILE
@@ -141,12 +141,12 @@ public final class TargetFile {
                     file + " is empty: write one host:port on each line, or [] if there is no target");
         }
         if (endsWithPort && mayBeCut(knownPorts)) {
-            throw invalid(number, "has no line end, so its port may be cut short: end the file with a newline");
+            throw invalid(number, "has no newline, so its port may be cut short: add a newline at the end of the file");
         }
     }
 
     /**
-     * Whether the last target's port is the start of a port that another target uses or has used, as 80 is of 8080.
+     * Whether the last target's port is a prefix of a port that another target uses or has used, as 80 is of 8080.
      * Many programs write no final newline, so its absence alone is no reason to refuse a file.
      */
     private boolean mayBeCut(Set<Integer> knownPorts) {
@@ -161,7 +161,7 @@ public final class TargetFile {
     private void readJson(String text) throws InvalidFileException {
         try (JsonParser json = new JsonFactory().createParser(text)) {
             json.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
-            require(json.nextToken() == JsonToken.START_ARRAY, json, "does not begin a list: " + SHAPE);
+            require(json.nextToken() == JsonToken.START_ARRAY, json, "is not the start of a JSON list: " + SHAPE);
             while (json.nextToken() != JsonToken.END_ARRAY) {
                 readGroup(json);
             }
@@ -177,7 +177,7 @@ public final class TargetFile {
     }
 
     private void readGroup(JsonParser json) throws IOException, InvalidFileException {
-        require(json.currentToken() == JsonToken.START_OBJECT, json, "has no object: " + SHAPE);
+        require(json.currentToken() == JsonToken.START_OBJECT, json, "has a list item that is not an object: " + SHAPE);
         int first = targets.size();
         int weight = DEFAULT_WEIGHT;
         boolean hasTargets = false;
@@ -235,7 +235,7 @@ public final class TargetFile {
         }
         if (destination instanceof Destination.Fixed(Endpoint endpoint)
                 && (!Kind.isOfOneHost(endpoint.address()) || endpoint.address().isLinkLocal())) {
-            throw invalid(line, "has a link-local address, or one that is not of one host: remove it");
+            throw invalid(line, "has a link-local, multicast, broadcast or unspecified address: remove it");
         }
         targets.add(new Target(destination, DEFAULT_WEIGHT, Optional.empty()));
     }

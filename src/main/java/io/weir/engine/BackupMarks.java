@@ -9,7 +9,10 @@ import io.weir.model.TargetSource;
 import java.util.List;
 import java.util.Set;
 
-/** Marks the targets that are backups by their SRV priority. {@link TargetStatus} is released, and has no such field. */
+/**
+ * Marks the targets that are backups because of their SRV priority. The marks are attached to the list, because {@link
+ * TargetStatus} is part of the Java API and cannot get a new field.
+ */
 public final class BackupMarks {
 
     private BackupMarks() {}

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 
 /**
  * SRV records or a file, from which a node discovers targets. In a {@link Group}, a source is a {@link
- * Destination.Named} whose host is the source's {@link #text}, because another kind of {@link Destination} would break
- * the switches of existing programs. The text contains a colon, so it cannot be a host name.
+ * Destination.Named} whose host is the source's {@link #text}. A new kind of {@link Destination} would break exhaustive
+ * switches in existing programs. The text contains a colon, so it cannot be a host name.
  *
  * @param location the DNS name, or the file's path. A relative path starts at the configuration file's directory
  */

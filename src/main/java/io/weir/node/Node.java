@@ -258,7 +258,7 @@ public final class Node implements AutoCloseable {
                 .start(fixedTargets);
     }
 
-    /** Reports new lists, and discards the histograms of removed targets. A scrape does too, but there may be none. */
+    /** Sends new lists to the engine, and discards the histograms of removed targets without waiting for a scrape. */
     private void discovered(Event.Discovered lists) {
         engine.tell(lists);
         statistics.latencies().keep(new HashSet<>(engine.snapshot().targets().values()));

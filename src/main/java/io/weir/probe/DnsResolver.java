@@ -153,8 +153,8 @@ public final class DnsResolver implements NameResolver {
     }
 
     /**
-     * Repeats a large answer over TCP even if it is not marked as truncated, because Consul by default drops the records
-     * that do not fit without saying so. Each answer would then have other targets.
+     * Repeats the query over TCP if the answer is large, even if it is not marked as truncated. By default, Consul
+     * silently drops the records that do not fit, so each UDP answer would list different targets.
      */
     @Override
     public CompletableFuture<ServiceAnswer> services(String name) {
@@ -163,7 +163,7 @@ public final class DnsResolver implements NameResolver {
     }
 
     private static CompletableFuture<ServiceAnswer> services(String name, ResolverConfig config, boolean byTcp) {
-        // A session returns only the answer's records, so keep the whole response too.
+        // LookupSession returns only the answer section. Keep the response for its flags and additional section.
         AtomicReference<Message> last = new AtomicReference<>(new Message());
         ExtendedResolver servers = new ExtendedResolver(servers(config)) {
             @Override

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the reader of files of targets, and the configuration keys of sources. In the rows, ~ is a line end. */
+/** Tests the parser for files of targets, and the configuration keys of sources. In the rows, ~ is a newline. */
 class TargetFileTest {
 
     @TempDir
@@ -72,11 +72,11 @@ class TargetFileTest {
             10.0.0.256:80~                                      | line 1 has an invalid target
             10.0.0.o:80~                                        | line 1 has an invalid target
             null~                                               | line 1 has an invalid target
-            0.0.0.0:80~                                         | line 1 has a link-local address, or one that is not of one host
-            [fe80::1%eth0]:80~                                  | line 1 has a link-local address
-            10.0.0.1:8080~10.0.0.2:80                           | line 2 has no line end
-            {"targets": ["a:1"]}                                | line 1 does not begin a list
-            ["secret:1"]                                        | line 1 has no object
+            0.0.0.0:80~                                         | line 1 has a link-local, multicast, broadcast or unspecified address
+            [fe80::1%eth0]:80~                                  | line 1 has a link-local, multicast
+            10.0.0.1:8080~10.0.0.2:80                           | line 2 has no newline
+            {"targets": ["a:1"]}                                | line 1 is not the start of a JSON list
+            ["secret:1"]                                        | line 1 has a list item that is not an object
             [~{"secret": ["a:1"]}]                              | line 2 has an unknown key
             [{"targets": null}]                                 | line 1 has an unknown key, or a value of the wrong type
             [{"targets": [["a:1"]]}]                            | line 1 has an invalid target
@@ -105,8 +105,8 @@ class TargetFileTest {
 
     @Test
     void the_previous_ports_reveal_a_port_that_is_cut_short() throws Exception {
-        assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no line end");
-        assertThatThrownBy(() -> read("10.0.0.1:80", 80, 8080)).hasMessageContaining("line 1 has no line end");
+        assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no newline");
+        assertThatThrownBy(() -> read("10.0.0.1:80", 80, 8080)).hasMessageContaining("line 1 has no newline");
         assertThat(read("10.0.0.1:80~", 8080)).isEqualTo("10.0.0.1:80=100");
     }
 
@@ -169,7 +169,7 @@ class TargetFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
-    void a_host_that_is_named_srv_or_file_is_no_source(String target) {
+    void a_host_named_srv_or_file_is_not_a_source(String target) {
         assertThat(TargetSource.parse(target)).isEmpty();
     }
 

@@ -64,7 +64,7 @@ abstract class DiscoveryCases {
     }
 
     @Test
-    void a_truncated_srv_answer_is_repeated_over_tcp_and_is_never_used_in_part() {
+    void a_truncated_srv_answer_causes_a_query_over_tcp_and_is_never_used() {
         String name = "_many._tcp.site.test";
         dns(IntStream.range(9000, 9100).mapToObj(port -> srv(1, port, 0, 0).replace(SERVICE, name)));
         Host balancer = control.site().balancer();
@@ -74,7 +74,7 @@ abstract class DiscoveryCases {
         balancer.run(
                 "nft 'table inet dns { chain out { type filter hook output priority 0; tcp dport 53 reject with tcp reset; }; }'");
         try {
-            Await.until("the node reports that it gets no whole answer", () -> outage().contains(name));
+            Await.until("the node reports that it gets no complete answer", () -> outage().contains(name));
             assertThat(ids()).hasSize(100);
         } finally {
             balancer.run("nft delete table inet dns");

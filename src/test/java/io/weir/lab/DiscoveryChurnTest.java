@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Replaces 50 of 1,000 checked targets each second, always by new addresses, under traffic. It runs for five minutes, or
- * for the seconds in the property {@code weir.churnSeconds}.
+ * Replaces 50 of 1,000 checked targets each second, always with new addresses, under traffic. It runs for five minutes,
+ * or for the seconds in the property {@code weir.churnSeconds}.
  *
  * <p>A removed target keeps its index and its metrics for a minute, so the figures level off only after that. A run
- * that is too short to compare two later samples only checks that they stay below the level to expect.
+ * that is too short to compare two later samples only checks that they stay below the expected level.
  */
 @LabTest
 @Tag("slow")
@@ -39,7 +39,7 @@ class DiscoveryChurnTest {
     private static final int CHANGED = 50;
     private static final int SAMPLE_SECONDS = 15;
 
-    /** The first sample that is compared: the minute of the first removed targets is over, with a margin. */
+    /** The time of the first compared sample. Removed targets are freed after a minute; the rest is a margin. */
     private static final int LEVEL_SECONDS = 120;
 
     /** Samples differ by the targets that wait to be freed. Without freeing, the figures would more than double. */
@@ -114,7 +114,7 @@ class DiscoveryChurnTest {
         }
     }
 
-    /** Opens about 100 connections a second. Each time, also uses one of those whose targets are soon removed. */
+    /** Opens about 100 connections a second. Each time, also uses a long-lived one whose target gets removed. */
     private void connect(ControlSite control, List<Conversation> lasting) {
         for (int turn = 0; isRunning.get(); turn++) {
             try (Conversation conversation = control.open()) {

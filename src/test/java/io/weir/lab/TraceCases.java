@@ -110,7 +110,7 @@ abstract class TraceCases {
         assertThat(weir.packetsTracedInLastSecond()).isPositive();
         Program next = weir.trace("--client", "192.0.2.254");
         assertThat(weir.packetsTracedInLastSecond())
-                .as("the earlier trace's packets count against the limit of the next one")
+                .as("packets that count against the new trace's limit")
                 .isZero();
         next.stop();
     }

@@ -92,7 +92,7 @@ final class Weir {
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }
 
-    /** The number of packets that count against the trace's limit, in the last second that had any. */
+    /** The number of packets counted against the trace's limit in the most recent second with traced packets. */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
     }

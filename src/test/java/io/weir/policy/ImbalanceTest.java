@@ -35,7 +35,7 @@ class ImbalanceTest {
     }
 
     @Test
-    void steering_follows_the_gaps_but_keeps_the_weights_for_least_connections() {
+    void steering_follows_the_deficits_but_keeps_the_weights_for_least_connections() {
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);

@@ -260,7 +260,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // The file stands in the place of the route's first server that no event removes.
+                        // The file replaces the route's first server that no event removes.
                         ? Stream.of(target(
                                         service,
                                         proxy,

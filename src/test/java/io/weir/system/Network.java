@@ -141,7 +141,7 @@ final class Network {
         return link;
     }
 
-    /** Returns the servers, or else the hosts that send the clients' packets to the nodes. */
+    /** Returns the servers if {@code ofServers}, and otherwise the router and the client in the servers' network. */
     List<Host> neighbours(boolean ofServers) {
         return ofServers ? List.copyOf(servers) : List.of(router, neighbour);
     }

@@ -29,13 +29,13 @@ import java.util.stream.Stream;
  */
 final class RebalanceEvent {
 
-    /** The number of additional long-lived connections per service. It keeps a target below its connection limit. */
+    /** The additional long-lived connections per service; few enough to keep each target below its limit. */
     private static final int EXTRA = 24;
 
     /** With fewer connections per node, even an empty server can be within one connection of its share. */
     private static final int ENOUGH = 6;
 
-    /** A rebalance rightly stops when a handshake times out, for example one that an earlier event has interrupted. */
+    /** A rebalance is meant to stop when a handshake times out, which an earlier event can cause. */
     private static final int TRIES = 10;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

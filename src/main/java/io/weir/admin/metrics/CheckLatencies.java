@@ -25,7 +25,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Discards the histograms of all other targets. Without this, only a scrape would discard them. */
+    /** Discards the histograms of targets that are not in {@code present}, even if nothing scrapes the metrics. */
     public void keep(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }

@@ -21,7 +21,7 @@ final class MonotonicCounts<K, S> {
     /** The number of removed targets or proxies whose counts are remembered, in case they are added again. */
     private static final int REMEMBERED = 16_384;
 
-    /** The same for discovered targets. Most of them never return, and they must not displace configured ones. */
+    /** The separate limit for discovered targets, which rarely return and must not displace configured ones. */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 
     private final int numbers;

@@ -73,7 +73,10 @@ final class TrafficMetrics {
                 .forEach((target, times) -> handshakes.add(() -> times, target.scopedAddress(), target.portText()));
     }
 
-    /** Selects the targets that are given by address or host name. Without sources, that includes removed ones. */
+    /**
+     * Matches the targets that are configured by address or host name. If no proxy has a source, it matches every
+     * endpoint, including removed targets.
+     */
     private static Predicate<Endpoint> configured(Snapshot snapshot) {
         if (snapshot.proxies().stream().noneMatch(status -> TargetSource.isUsedBy(status.proxy()))) {
             return _ -> true;

@@ -124,7 +124,7 @@ record OneTargetRoutes(ManagedNode node) {
                                         + ": write it as 'weir history current' does")));
     }
 
-    /** Refuses a change of a discovered target. This is no 404, which would let {@code --if-needed} report success. */
+    /** Refuses to change a discovered target. A 404 would let {@code --if-needed} report success. */
     private Optional<HttpError> discovered(String target, Proxy proxy) {
         return node.operations().proxies().find(proxy.name()).stream()
                 .flatMap(status -> status.targets().stream())

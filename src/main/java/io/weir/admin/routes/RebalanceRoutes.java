@@ -30,7 +30,7 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
                                 "resets per second, 1 to " + Rebalances.MAX_RATE + "; default "
                                         + Rebalances.DEFAULT_RATE,
                                 int.class)
-                        .query("max-resets", "the most connections to reset; default: the whole surplus", int.class)
+                        .query("max-resets", "the maximum number of resets; default: the whole surplus", int.class)
                         .answers(new Shape.Events(Shape.of(RebalanceView.class)))
                         .by(this::rebalance));
     }
@@ -58,7 +58,7 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();
         while (true) {
-            // Only the second write after a disconnect fails. This extra write detects it before the next resets.
+            // The first write after a disconnect still succeeds. This extra one detects it before the next resets.
             EventStreams.send(out, ": alive\n\n");
             long began = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()
@@ -68,7 +68,7 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
             if (view.status() != RebalanceStatus.RUNNING) {
                 return;
             }
-            // A step scans the flow table. With a large table, the longer pause limits that to half of a processor.
+            // A step scans the flow table. With a large table, the longer pause limits that to half of one CPU.
             Thread.sleep(Math.max(PAUSE_MS, System.nanoTime() / 1_000_000 - began));
         }
     }

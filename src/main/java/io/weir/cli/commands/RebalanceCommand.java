@@ -79,7 +79,7 @@ final class RebalanceCommand extends NodeCommand {
         String connections = Plural.of(plan.planned(), "connection");
         if (!yes
                 && !isConfirmed(
-                        "Reset up to " + connections + ", " + rate + " a second?",
+                        "Reset up to " + connections + ", " + rate + " per second?",
                         "nothing was reset: there is no terminal to confirm on; --yes resets up to " + connections
                                 + " without confirmation")) {
             throw new CommandFailure(ExitCode.FAILED, "no connection was reset");
@@ -102,7 +102,7 @@ final class RebalanceCommand extends NodeCommand {
         });
         Runtime.getRuntime().addShutdownHook(interrupted);
         try {
-            return node.stream(request, this::isRunning);
+            return node.stream(request, this::printEvent);
         } finally {
             try {
                 Runtime.getRuntime().removeShutdownHook(interrupted);
@@ -112,8 +112,8 @@ final class RebalanceCommand extends NodeCommand {
         }
     }
 
-    /** Prints a progress report or the result. */
-    private boolean isRunning(JsonNode event) {
+    /** Prints a progress report or the result. Returns whether the rebalance is still running. */
+    private boolean printEvent(JsonNode event) {
         RebalanceView view = ViewReader.read(event, RebalanceView.class);
         resets = view.reset();
         if (view.status() != RebalanceStatus.RUNNING) {
@@ -124,7 +124,7 @@ final class RebalanceCommand extends NodeCommand {
             exitCode = view.status() == RebalanceStatus.BALANCED ? ExitCode.DONE : ExitCode.FAILED;
             return false;
         }
-        // The last line is for the wait after the last reset.
+        // One extra line reports that the node is waiting for the clients to reconnect.
         long linesDue = view.clients().isEmpty() && view.reset() == view.planned()
                 ? PROGRESS_LINES + 1
                 : (long) PROGRESS_LINES * view.reset() / Math.max(1, view.planned());

@@ -48,7 +48,7 @@ public sealed interface ConfigFrame {
     /** A hash of the sender's running configuration. Sent every second, even if configuration sharing is off. */
     record Serves(String fingerprint, boolean hasRevisions) implements ConfigFrame {}
 
-    /** A hash of each list of discovered targets, by the hash of its source. Sent every second, if there are any. */
+    /** Maps the hash of each source to the hash of its targets. A node with sources sends this every second. */
     record Discovers(Map<String, String> lists) implements ConfigFrame {}
 
     /** Asks a peer for the text of its running configuration, which it returns in {@link Served}. */

@@ -59,11 +59,12 @@ public final class TargetKeys {
             TargetSource::location,
             "write a DNS name such as \"_pg._tcp.example.com\"");
 
-    private static final Kind<TargetSource> FILE =
-            Kind.path().checked(TargetKeys::refuseOddPath).as(TargetSource::file, source -> Path.of(source.location()));
+    private static final Kind<TargetSource> FILE = Kind.path()
+            .checked(TargetKeys::refuseInvalidPath)
+            .as(TargetSource::file, source -> Path.of(source.location()));
 
     /** The keys that say where a target is. A target has exactly one of them. */
-    private static final List<String> PLACES = List.of("ip", "host", "srv", "file");
+    private static final List<String> DESTINATION_KEYS = List.of("ip", "host", "srv", "file");
 
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
@@ -76,7 +77,7 @@ public final class TargetKeys {
                     "Target",
                     JsonSchema.inOrder(
                             "oneOf",
-                            PLACES.stream()
+                            DESTINATION_KEYS.stream()
                                     .map(key -> Map.of("required", List.of(key)))
                                     .toList(),
                             "description",
@@ -234,12 +235,13 @@ public final class TargetKeys {
                         REFRESH,
                         "" + DNS_REFRESH.toSeconds(),
                         target -> named(target).map(Destination.Named::refresh));
-        List<String> places = PLACES.stream().filter(keys::has).toList();
-        if (places.size() != 1) {
+        List<String> present = DESTINATION_KEYS.stream().filter(keys::has).toList();
+        if (present.size() != 1) {
             return keys.refuse(
-                    places.isEmpty()
+                    present.isEmpty()
                             ? "found neither :ip nor :host; a target has one of them, or :srv or :file"
-                            : "found both :" + places.get(0) + " and :" + places.get(1) + "; a target has one of them");
+                            : "found both :" + present.get(0) + " and :" + present.get(1)
+                                    + "; a target has one of them");
         }
         if (keys.has("ip") && refresh.isPresent()) {
             keys.refuse("dns-refresh-seconds", "only a target with a :host is resolved");
@@ -255,7 +257,7 @@ public final class TargetKeys {
         return TargetSource.of(target.destination()).filter(source -> source.kind() == kind);
     }
 
-    private static Optional<Path> refuseOddPath(Value value, Path path) {
+    private static Optional<Path> refuseInvalidPath(Value value, Path path) {
         Path plain = path.normalize();
         return plain.startsWith("..")
                         || TargetSource.parse("file:" + plain).isEmpty()

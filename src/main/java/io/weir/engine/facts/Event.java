@@ -241,7 +241,7 @@ public sealed interface Event {
         }
     }
 
-    /** The lists of all sources that have one, by the text of the source. */
+    /** The targets of every source that has a list, keyed by the source's text, such as {@code file:web.json}. */
     record Discovered(Map<String, Listing> sources) implements Fact {}
 
     /** Changed results of health checks. An empty value means that the target is no longer checked. */

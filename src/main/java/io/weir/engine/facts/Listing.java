@@ -17,8 +17,8 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
 
     public static final Listing EMPTY = new Listing(List.of(), Set.of());
 
-    /** The weight of a target whose source gives it none. As the weight of a source, it changes no weights. */
-    public static final int USUAL_WEIGHT = 100;
+    /** The weight of a target whose source specifies none. A source with this weight does not scale its targets. */
+    public static final int DEFAULT_WEIGHT = 100;
 
     public Listing {
         members = List.copyOf(members);
@@ -26,14 +26,14 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
     }
 
     /**
-     * @param tier 0 for a target that serves. The others are backups, and the lowest tier is used first
+     * @param tier the rank of the SRV priority: 0 for a primary target, and 1 or more for backups, lowest first
      * @param host the host name by which the source lists the target
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
         /** Returns this member as a target. The weight of the source's own entry scales its weight, in percent. */
-        public Target under(Target source) {
-            long scaled = Math.ceilDiv((long) weight * source.weight(), USUAL_WEIGHT);
+        public Target asTarget(Target source) {
+            long scaled = Math.ceilDiv((long) weight * source.weight(), DEFAULT_WEIGHT);
             return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());
         }
     }

@@ -104,8 +104,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether a source has removed the target. The engine keeps its state for a while, and a peer that stops checking it
-     * withdraws its failure by reporting it as healthy.
+     * Whether a source has removed the target. Such a target must get no health notices: the engine keeps its state for
+     * a while, and a peer that stops checking it withdraws its failure by reporting it as healthy.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

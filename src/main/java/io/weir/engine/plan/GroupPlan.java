@@ -74,7 +74,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     /** One address of a target, with the inputs from which its effective weight is computed. */
     private record Place(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
 
-    /** A configured or discovered target. One that is given by host name has all addresses of that name. */
+    /** A configured or discovered target. A configured host name is one server, with all of its addresses. */
     private record Server(Target target, List<Endpoint> endpoints, int tier) {}
 
     static GroupPlan of(Group group, Proxy proxy, WeightInputs weighing, TableOrder order, State state) {
@@ -92,8 +92,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             for (Server server : servers) {
                 Target target = server.target();
                 List<Endpoint> endpoints = server.endpoints();
-                // Tunnel across IP families (such as IPv4 in IPv6) only if the target has no address in the VIP's
-                // family.
+                // Tunnel across IP families (such as IPv4 in IPv6) only if the target lacks the VIP's family.
                 if (vipFamily.isPresent()
                         && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
                     tunnelled.addAll(endpoints);
@@ -136,7 +135,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
         return members.isEmpty()
                 ? List.of(new Server(entry, TargetEndpoints.endpoints(entry, observed), 0))
                 : members.stream()
-                        .map(member -> new Server(member.under(entry), List.of(member.endpoint()), member.tier()))
+                        .map(member -> new Server(member.asTarget(entry), List.of(member.endpoint()), member.tier()))
                         .toList();
     }
 
@@ -162,7 +161,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             } else if (endpoint.hasPort()
                     && endpoint.port() != proxy.listen().port()
                     && proxy.directReturn().isPresent()) {
-                candidate = candidate.excluded(OTHER_PORT); // for configured targets, the configuration is refused
+                candidate = candidate.excluded(OTHER_PORT); // validation catches this only for configured targets
             }
             places.add(new Place(
                     target,

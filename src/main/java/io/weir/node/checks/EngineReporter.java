@@ -78,7 +78,7 @@ final class EngineReporter implements HealthProber.Sink {
         }
     }
 
-    /** Forgets all other targets. Discovered targets may never return. */
+    /** Forgets the targets that are not in {@code known}, because removed discovered targets may never return. */
     void keep(Set<ProxyTarget> known) {
         latencies.keep(known);
         lastFailures.keySet().retainAll(known);

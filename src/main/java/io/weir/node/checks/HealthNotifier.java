@@ -31,7 +31,7 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** With more unhealthy targets than this, proxies with sources forget their removed ones, which may never return. */
+    /** Above this number of unhealthy targets, the removed targets of proxies with sources are forgotten. */
     private static final int REMEMBERED = 1_024;
 
     private final Engine engine;

@@ -75,7 +75,7 @@ final class NameLookups implements AutoCloseable {
         Set<String> required =
                 desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toSet());
         Map<String, String> unresolved = new TreeMap<>(discovery.start(desired));
-        // A file does not block the start, because the program that writes it may start later. It raises an outage.
+        // An unreadable file only raises an outage, because the program that writes it may start after Weir.
         unresolved
                 .keySet()
                 .removeIf(source -> TargetSource.parse(source).orElseThrow().kind() == TargetSource.Kind.FILE);

@@ -53,7 +53,10 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
 
-    /** The targets with which proxies with sources have started. Later ones may arrive without end. */
+    /**
+     * The initial targets of the proxies with sources. Readiness waits only for their checks, because new targets may
+     * keep arriving.
+     */
     private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 
     public TargetProbes(

@@ -33,9 +33,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Watches the sources of a node's targets. A source is identified by its {@link TargetSource#text}. The threads start
- * with the first source, so a node without sources pays nothing. Files are read on threads of their own and without
- * a lock, so that a blocked file system delays neither the other sources nor a reload.
+ * Watches the sources of a node's targets. A source is identified by its {@link TargetSource#text}. No thread starts
+ * before the first source is added. Files are read on separate threads and without a lock, so that a blocked file
+ * system delays neither the other sources nor a reload.
  */
 public final class Discovery implements AutoCloseable {
 
@@ -45,7 +45,7 @@ public final class Discovery implements AutoCloseable {
     /** How long a poll waits for its reads. A later poll takes the results of slower ones. */
     private static final Duration POLL_WAIT = Duration.ofMillis(50);
 
-    /** How long {@link #load} waits for reads, and then for lookups. A blocked read or a cancelled lookup never ends. */
+    /** The timeout of {@link #load} for reads, and again for lookups. Either could otherwise hang forever. */
     private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
     /** How long a source that is not configured stays watched, because a change that adds it may be in progress. */
@@ -75,7 +75,7 @@ public final class Discovery implements AutoCloseable {
     private record Configured(Map<String, Duration> sources, AddressRoom room) {}
 
     /**
-     * @param configuration the node's configuration file, at whose directory relative paths start
+     * @param configuration the node's configuration file. Relative paths start at its directory
      * @param store the file that keeps the lists for the next start
      * @param clock the time in milliseconds
      */
@@ -85,7 +85,7 @@ public final class Discovery implements AutoCloseable {
             Optional<Path> configuration,
             Path store,
             LongSupplier clock) {
-        // Idle threads of this pool end by themselves. A blocked virtual thread would occupy one of the few carriers.
+        // Idle threads of this pool end by themselves. A blocked virtual thread would pin a carrier thread.
         this(
                 engine,
                 resolver,
@@ -127,12 +127,16 @@ public final class Discovery implements AutoCloseable {
         return one.compareTo(other) < 0 ? one : other;
     }
 
-    /** Loads the sources of the first configuration. One that cannot be read gets the previous process's list. */
+    /**
+     * Loads the first configuration's sources. An unreadable source gets the list that the previous process stored.
+     *
+     * @return the sources that have no list, each with the reason
+     */
     public Map<String, String> start(Desired desired) {
         configure(desired);
         Set<String> sources = configured.sources().keySet();
         if (sources.isEmpty()) {
-            file.write(Map.of()); // a list from long ago must not return with a later configuration
+            file.write(Map.of()); // delete stale lists, so that a later configuration cannot use them
             return Map.of();
         }
         synchronized (this) {
@@ -143,8 +147,8 @@ public final class Discovery implements AutoCloseable {
     }
 
     /**
-     * Reads those sources that have no list yet, waits for their lookups, and reports the lists to the engine. Host
-     * names among {@code hostsAndSources} are ignored.
+     * Reads the sources that are not in use yet, waits for their lookups, and reports the lists to the engine. Host
+     * names in {@code hostsAndSources} are ignored.
      *
      * @return the sources that still have no list, each with the reason
      */

@@ -43,24 +43,24 @@ final class Entries {
                 .toList();
     }
 
-    /** @param before the addresses that each host has had until now */
+    /** @param before the current addresses of each host name */
     static List<Entry> ofServices(List<Service> services, Map<String, List<IpAddress>> before) {
         List<Entry> entries = new ArrayList<>();
         int tier = 0;
-        for (List<Service> equals : services.stream()
+        for (List<Service> samePriority : services.stream()
                 .collect(Collectors.groupingBy(Service::priority, TreeMap::new, Collectors.toList()))
                 .values()) {
-            int largest = equals.stream().mapToInt(Service::weight).max().orElse(0);
-            boolean hasZero = equals.stream().anyMatch(service -> service.weight() == 0);
-            for (Service service : equals) {
+            int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
+            boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
+            for (Service service : samePriority) {
                 // A server may omit a family from the additional section. Only a lookup shows that it is really gone.
-                boolean isWhole = families(service.addresses())
+                boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(before.getOrDefault(service.host(), List.of())));
                 entries.add(new Entry(
                         Optional.of(service.host()),
-                        isWhole ? service.addresses() : List.of(),
+                        hasAllFamilies ? service.addresses() : List.of(),
                         service.port(),
-                        hasZero ? besideZero(service.weight(), largest) : service.weight(),
+                        hasZero ? adjustForZero(service.weight(), largest) : service.weight(),
                         tier));
             }
             tier++;
@@ -69,11 +69,13 @@ final class Entries {
     }
 
     /**
-     * Converts a weight of a priority in which some record has weight 0. By RFC 2782, such records are equal if there
-     * are no others, and otherwise have "a very small chance": here at most 1 % of the largest weight.
+     * Converts a record's weight if some record of the same priority has weight 0. If all have weight 0, they get equal
+     * shares. Otherwise RFC 2782 gives weight 0 "a very small chance": here at most 1 % of the largest weight.
      */
-    private static int besideZero(int weight, int largest) {
-        return largest == 0 ? Listing.USUAL_WEIGHT : Math.max(1, weight * Math.ceilDiv(Listing.USUAL_WEIGHT, largest));
+    private static int adjustForZero(int weight, int largest) {
+        return largest == 0
+                ? Listing.DEFAULT_WEIGHT
+                : Math.max(1, weight * Math.ceilDiv(Listing.DEFAULT_WEIGHT, largest));
     }
 
     private static Set<IpAddress.Family> families(List<IpAddress> addresses) {

@@ -11,21 +11,23 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Reads a changed file once it has stayed the same for one poll, because its writer may not have finished. A file that
- * is replaced between all polls is being renamed into place, and is read too. Polling, unlike inotify, also follows
- * every symbolic link on the path, and works on network file systems. Not thread-safe.
+ * Reads a changed file only after it has stayed the same for one poll, because its writer may not have finished. The
+ * exception is a file that has a new inode at every poll: it is being replaced by renaming, so it is complete. Polling,
+ * unlike inotify, follows every symbolic link on the path and works on network file systems. Not thread-safe.
  */
 final class PolledFile {
 
-    /** After this many polls in a row at which the file was being written, that is reported as a problem. */
+    /** A file that is still being written after this many consecutive polls is reported as a problem. */
     static final int MAX_UNSETTLED = 25;
 
     final Path path;
 
-    /** The file's attributes at the last poll, and when it was last read. */
+    /** The file's attributes at the last poll. */
     private Map<String, Object> polled = Map.of();
 
+    /** The file's attributes when it was last read. */
     private Map<String, Object> read = Map.of();
+
     private int unsettled;
 
     PolledFile(Path path) {
@@ -33,7 +35,7 @@ final class PolledFile {
     }
 
     /**
-     * Blocks as long as the file system does.
+     * Reads the file if necessary. Blocks while the file system does not respond.
      *
      * @param isUrgent whether to read the file even if it has just changed
      * @param isDue whether to read it even if it has not changed
@@ -44,7 +46,7 @@ final class PolledFile {
         boolean isSettled = isUrgent || polled.equals(before) || !before.equals(read) && !isSameFile(before, polled);
         unsettled = isSettled ? 0 : unsettled + 1;
         if (unsettled >= MAX_UNSETTLED) {
-            return new Reading.Failed(path + " is written to without a pause: write a temporary file, and rename it");
+            return new Reading.Failed(path + " is being written continuously: write a temporary file, and rename it");
         }
         if (!isSettled || !isDue && polled.equals(read)) {
             return new Reading.Skipped();

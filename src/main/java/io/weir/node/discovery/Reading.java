@@ -9,7 +9,7 @@ sealed interface Reading {
 
     record Found(List<Entry> entries) implements Reading {}
 
-    /** @param why says what is wrong, and what to do */
+    /** @param why the error message, including what to do */
     record Failed(String why) implements Reading {}
 
     /** The file has not changed, or its writer may not have finished. */

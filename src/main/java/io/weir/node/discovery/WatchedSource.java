@@ -33,16 +33,16 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Follows one source. Whatever fails, the last good list stays. Times are in milliseconds. Not thread-safe. */
+/** Watches one source, and keeps its last good list after any failure. Times are in milliseconds. Not thread-safe. */
 final class WatchedSource {
 
-    /** How long a removed target keeps its drain. A registry may drop a server while that server restarts. */
+    /** How long a removed target keeps its drain. Service discovery may drop a server while it restarts. */
     static final long FORMER_MS = Duration.ofMinutes(15).toMillis();
 
     private static final Logger LOG = LoggerFactory.getLogger(WatchedSource.class);
     private static final long RETRY_MS = 5_000;
 
-    /** A read of a file that takes longer is reported as a problem. A lookup has its own timeout. */
+    /** A file read that takes longer than this is reported as a problem. A lookup has its own timeout. */
     private static final long BLOCKED_MS = 10_000;
 
     /** How long a change waits for the first lookups of its new host names. */
@@ -67,10 +67,10 @@ final class WatchedSource {
     private long begunAt;
     private Optional<Long> readAt = Optional.empty();
 
-    /** The inputs of the last {@link #resolve}, which need not be repeated until they change. */
+    /** The inputs of the last {@link #resolve}. Its work is skipped while they stay the same. */
     private List<Object> resolved = List.of();
 
-    /** Since when a change has been waiting for the first lookups of its new host names. */
+    /** The time when a change began to wait for the first lookups of its new host names. */
     private Optional<Long> waitingSince = Optional.empty();
 
     WatchedSource(
@@ -95,7 +95,7 @@ final class WatchedSource {
         return listing;
     }
 
-    /** Says what is wrong with the source, and what to do. */
+    /** Returns the source's current error, including what to do. */
     Optional<String> problem(long now) {
         return file.filter(_ -> running.isPresent() && now - begunAt > BLOCKED_MS)
                 .map(blocked -> "cannot read " + blocked.path + " (its file system does not respond): check the mount")
@@ -116,7 +116,7 @@ final class WatchedSource {
     /**
      * Begins to read the source if that is due. Never blocks; {@link #finishReading} takes the result.
      *
-     * @param isUrgent whether to read it in any case
+     * @param isUrgent whether to read the source even if it is not due
      */
     void beginReading(long now, boolean isUrgent) {
         long pause = readError.isPresent() ? Math.min(RETRY_MS, refresh.toMillis()) : refresh.toMillis();
@@ -196,7 +196,7 @@ final class WatchedSource {
      * Combines the listed targets with the addresses of their host names. A name keeps its previous addresses until a
      * lookup finds others.
      *
-     * @param shortage says why the heap has no room for a given number of targets; empty if it has
+     * @param shortage returns an error if the heap has no room for the given number of targets
      */
     void resolve(Function<String, Optional<NameStatus>> names, IntFunction<Optional<String>> shortage, long now) {
         Map<String, NameStatus> statuses = new LinkedHashMap<>();
@@ -230,8 +230,8 @@ final class WatchedSource {
     }
 
     /**
-     * Whether a change must wait for the addresses of its new host names. Applied in part, it would send all clients to
-     * a backup or to the first name that resolves, and would briefly remove a server that has only been renamed.
+     * Whether a change must wait for the addresses of its new host names. A partly applied change would send all
+     * clients to a backup or to the first name that resolves, and would briefly remove a server that was only renamed.
      */
     private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
         boolean isPending = names.stream()

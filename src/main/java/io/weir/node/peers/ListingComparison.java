@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds peers that discover other targets than this node. Nodes read a source at different times, so their lists may
- * never be equal at one moment. Two nodes therefore differ only if they have had no list in common during a whole
- * window. Times are in milliseconds.
+ * Finds peers whose discovered targets differ from this node's. Nodes read a source at different times, so their lists
+ * may never be equal at the same moment. Two nodes therefore differ only if they have had no list in common for twice
+ * the refresh interval. Times are in milliseconds.
  */
 final class ListingComparison {
 

@@ -158,9 +158,9 @@ public final class SharedConfiguration implements AutoCloseable {
         return new Outage(
                 Kind.TARGETS_DIFFER,
                 difference.peer().name() + " " + difference.source(),
-                membership.orElseThrow().nameOf(difference.peer()) + " discovers other targets from "
+                membership.orElseThrow().nameOf(difference.peer()) + " and this node discover different targets from "
                         + difference.source()
-                        + " than this node, so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server");
+                        + ", so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server");
     }
 
     private static Optional<String> refusal(Agreement.View view) {

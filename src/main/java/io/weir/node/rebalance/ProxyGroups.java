@@ -120,7 +120,7 @@ final class ProxyGroups {
         return proxy().algorithm(settings());
     }
 
-    /** Whether both have the same targets, with the same effective weights and the same indices in the data path. */
+    /** Whether {@code other} has the same targets, effective weights and data path indices. */
     boolean hasSameTargets(ProxyGroups other) {
         return pools.keySet().equals(other.pools.keySet()) && indices.equals(other.indices);
     }

@@ -13,10 +13,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 
-/** Has the engine send a proxy's new connections to the targets that are below their share. */
+/** Makes the engine send a proxy's new connections to the targets that are below their share. */
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
-    /** If the map of lookup tables is nearly full, the usual table fits only when a freed one expires, after 2 s. */
+    /**
+     * If the map of lookup tables is nearly full, the unsteered table fits only after a freed table has expired, which
+     * takes 2 s.
+     */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
     /** Updates the steering, and waits until the data path has it. Returns the engine's error, if any. */
@@ -38,7 +41,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
         return error;
     }
 
-    /** Waits until the engine's next change, which may make room, or until the deadline. False if that has passed. */
+    /** Waits for the engine's next change, which may free a table. Returns false if the deadline has passed. */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()

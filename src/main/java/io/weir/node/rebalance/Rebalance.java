@@ -94,7 +94,10 @@ final class Rebalance implements RunningRebalance {
         }
         if (lastStepMs.isEmpty()) {
             LOG.info(
-                    "rebalance of {}: resetting up to {}, {} a second", name, Plural.of(planned(), "connection"), rate);
+                    "rebalance of {}: resetting up to {}, {} per second",
+                    name,
+                    Plural.of(planned(), "connection"),
+                    rate);
             lastResetMs = nowMs;
         }
         credit = Math.min(rate, credit + rate * (nowMs - lastStepMs.orElse(nowMs)) / 1000.0);
@@ -114,7 +117,7 @@ final class Rebalance implements RunningRebalance {
         if (error.isPresent()) {
             return stop("new connections cannot be steered: " + error.get());
         }
-        // The steps shrink towards the end, so that the last clients can be steered to the last gaps.
+        // Reset at most half of the remaining surplus, so that the steering can adapt before the last clients return.
         List<String> clients = resetIdlest(Imbalance.limited(surplus, Math.min((int) credit, Math.ceilDiv(left, 2))));
         if (!clients.isEmpty()) {
             credit -= clients.size();
@@ -148,7 +151,7 @@ final class Rebalance implements RunningRebalance {
         int absent = unbalanced.stream().mapToInt(TargetPool::absent).sum();
         return end(
                 RebalanceStatus.INCOMPLETE,
-                "the shares are not reached: "
+                "the shares were not reached: "
                         + (absent > 0
                                 ? Plural.of(absent, "client") + " did not reconnect to this node in time"
                                 : "that needs more resets than planned, so run the command again"));

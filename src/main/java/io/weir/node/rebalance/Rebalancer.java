@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 public final class Rebalancer implements Rebalances, AutoCloseable {
 
     /**
-     * The node's part in its cluster. A rebalance stops when this changes, because connections then move between nodes.
+     * The node's role in its cluster. A rebalance stops when this changes, because connections then move between nodes.
      *
      * @param members the number of nodes in the cluster
      */

@@ -69,7 +69,7 @@ final class TargetPool {
         return imbalance(0).isWithin(Imbalance.TOLERANCE_PERCENT);
     }
 
-    /** Whether it is useless to wait for more clients. */
+    /** Whether the wait can end: all reset clients are back, or every target has its share. */
     boolean isSettled() {
         return absent() == 0 || imbalance(0).isWithin(0);
     }
@@ -79,7 +79,7 @@ final class TargetPool {
         return IntStream.of(imbalance(absent()).surplus()).map(count -> Math.max(0, count));
     }
 
-    /** The surplus of each member, as far as the plan still allows to reset it. */
+    /** The surplus of each member, capped at its remaining planned resets. */
     IntStream resettable() {
         int[] surplus = surplus().toArray();
         return IntStream.range(0, surplus.length)
@@ -93,7 +93,7 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // The gaps shrink in proportion, so a new lookup table is needed only when the set of targets changes.
+        // The deficits shrink in proportion, so only a change in the set of preferred targets needs a new table.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

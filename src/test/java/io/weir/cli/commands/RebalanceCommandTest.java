@@ -48,7 +48,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
         assertThat(err.toString()).contains("no terminal", "--yes");
         services.answer = Optional.of("n");
         assertThat(run("rebalance", "web")).isEqualTo(ExitCode.FAILED);
-        assertThat(services.asked).isEqualTo("Reset up to 4 connections, 50 a second? [y/N] ");
+        assertThat(services.asked).isEqualTo("Reset up to 4 connections, 50 per second? [y/N] ");
         assertThat(rig.openConnections()).isEqualTo(20);
     }
 

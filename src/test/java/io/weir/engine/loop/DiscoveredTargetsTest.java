@@ -105,7 +105,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void without_failback_a_higher_priority_keeps_the_traffic() {
+    void without_failback_the_backup_priority_keeps_the_traffic() {
         apply(":health-check {} :failback false :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 1));
         checked(Status.HEALTHY, 1, 2);
 

@@ -281,7 +281,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_file_that_is_written_to_before_every_poll_is_reported() throws IOException {
+    void a_file_that_is_written_continuously_is_reported() throws IOException {
         replace("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 
@@ -289,7 +289,7 @@ class DiscoveryTest {
             Files.writeString(directory.resolve("web"), "10.0.0.1:80\n" + "#".repeat(i));
             assertThat(poll(source)).isEqualTo("10.0.0.9:80=100/0");
         }
-        assertThat(source.problem(clock.get()).orElseThrow()).contains("without a pause");
+        assertThat(source.problem(clock.get()).orElseThrow()).contains("written continuously");
 
         assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0");
         assertThat(source.problem(clock.get())).isEmpty();

@@ -73,7 +73,7 @@ class RebalanceTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10_000})
-    void clients_that_reconnect_at_once_or_all_later_fill_the_new_target(int delayMs) {
+    void clients_fill_the_new_target_whether_they_reconnect_immediately_or_later(int delayMs) {
         open(500, 500, 0);
         int[] before = table();
         RebalanceView result = run(start(), delayMs);
@@ -181,7 +181,7 @@ class RebalanceTest {
     }
 
     @Test
-    void a_stopping_node_starts_no_rebalance_whose_steering_would_outlast_it() {
+    void a_stopping_node_refuses_to_start_a_rebalance() {
         open(30, 30, 0);
         rig.rebalancer.close();
         assertThatThrownBy(this::start).hasMessageContaining("the node is stopping");
@@ -197,7 +197,7 @@ class RebalanceTest {
     }
 
     @Test
-    void the_result_reports_that_the_kernel_refused_the_usual_table_and_the_engine_writes_it_later() {
+    void a_failure_to_restore_the_unsteered_table_is_reported_and_retried() {
         int[] before = table();
         RunningRebalance rebalance = steering();
         open(0, 0, 30);
@@ -320,13 +320,13 @@ class RebalanceTest {
     }
 
     @Test
-    void a_backup_node_refuses() {
+    void a_backup_node_refuses_to_rebalance() {
         rig.vips = Map.of("clients", new VipRole.Backup(0));
         assertThatThrownBy(this::plan).hasMessageContaining("this node is a backup");
     }
 
     @Test
-    void a_target_in_slow_start_is_not_flooded() {
+    void a_rebalance_is_refused_while_a_target_is_in_slow_start() {
         report(HealthTrack.Status.UNHEALTHY, 3);
         report(HealthTrack.Status.HEALTHY, 3);
         assertThatThrownBy(this::start).hasMessageContaining("the weight of 10.0.0.3:8080 is temporary (recovering");
@@ -341,7 +341,7 @@ class RebalanceTest {
         awaitEngine();
     }
 
-    /** Any command waits for the earlier events. This one changes nothing. */
+    /** Waits until the engine has handled all earlier events, by submitting a command that changes nothing. */
     private void awaitEngine() {
         rig.engine.submit(new Event.ClearRateLimits()).join();
     }
