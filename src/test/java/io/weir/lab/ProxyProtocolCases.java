@@ -194,21 +194,23 @@ abstract class ProxyProtocolCases {
 
     /** The packet whose loss is simulated. A firewall rule drops the first matching packet of each connection. */
     enum Loss {
-        HEADER(true, "input", "tcp dport { 8080, 2525 } tcp flags & psh != 0", "sport"),
-        ITS_ACKNOWLEDGMENT(true, "output", "tcp sport { 8080, 2525 } tcp flags & syn == 0", "dport"),
-        END_OF_HANDSHAKE(false, "output", "tcp flags & syn == 0", "sport");
+        HEADER(true, "input", "tcp dport { 8080, 2525 } tcp flags & psh != 0"),
+        ITS_ACKNOWLEDGMENT(true, "output", "tcp sport { 8080, 2525 } tcp flags & syn == 0"),
+        END_OF_HANDSHAKE(false, "output", "tcp flags & syn == 0");
 
         private final boolean atServer;
         private final String rules;
 
-        Loss(boolean atServer, String hook, String match, String port) {
+        Loss(boolean atServer, String hook, String match) {
+            // The client's port alone does not identify a connection, because a later connection can get the same port.
+            String connection = "meta nfproto . tcp sport . tcp dport";
             this.atServer = atServer;
             this.rules = """
                     table inet loss {
-                      set hit { type inet_service; flags dynamic; }
-                      chain once { type filter hook %1$s priority 0; %2$s tcp %3$s != @hit add @hit { tcp %3$s } counter drop; }
+                      set hit { type nf_proto . inet_service . inet_service; flags dynamic; }
+                      chain once { type filter hook %1$s priority 0; %2$s %3$s != @hit add @hit { %3$s } counter drop; }
                     }
-                    """.formatted(hook, match, port);
+                    """.formatted(hook, match, connection);
         }
     }
 
