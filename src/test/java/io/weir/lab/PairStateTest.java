@@ -123,7 +123,7 @@ class PairStateTest {
                 {:name "stored" :listen {:port 8001} :mode :full-nat :algorithm :round-robin :session-persistence {}
                  :default-target ["192.0.2.21:8001" "192.0.2.22:8001"]}
                 {:name "db" :listen {:port 8002} :mode :full-nat :failback false :on-unhealthy :reset
-                 :health-check {:interval-ms 1000 :timeout-ms 500 :healthy-threshold 1 :unhealthy-threshold 1}
+                 :health-check {:interval-ms 1000 :timeout-ms 3000 :healthy-threshold 1 :unhealthy-threshold 1}
                  :default-target ["192.0.2.21:8002" {:ip "192.0.2.22" :port 8002 :backup true}]}""");
         Console dying = new Console(first);
         Console living = new Console(second);

@@ -43,7 +43,7 @@ class PoolTest {
             {:name "by-name" :listen {:address "192.0.2.80" :port 8005} :retries 2 :default-target THREE
              :sni-routes [{:sni-hostname "a.test" :target "10.80.1.2:443"}]}
             {:name "db" :listen {:address "192.0.2.80" :port 8006} :failback false :on-unhealthy :reset :notify "note"
-             :health-check {:interval-ms 1000 :timeout-ms 500 :healthy-threshold 1 :unhealthy-threshold 1}
+             :health-check {:interval-ms 1000 :timeout-ms 3000 :healthy-threshold 1 :unhealthy-threshold 1}
              :default-target [{:ip "10.80.1.2" :port 8006 :name "primary"} {:ip "10.80.2.2" :port 8006 :backup true}]}
             {:name "control" :listen {:address "192.0.2.80" :port 8007} :algorithm :round-robin :session-persistence {:group "ftp"}
              :default-target ["10.80.1.2:8007" "10.80.2.2:8007"]}
