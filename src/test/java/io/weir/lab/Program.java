@@ -94,11 +94,12 @@ public final class Program implements AutoCloseable {
 
     String await(Predicate<String> wanted, Duration timeout) {
         return Await.present(() -> what + " prints the expected line" + describeOutput(), timeout, () -> {
-            boolean alive = process.isAlive();
+            // Check this before the search, because a reader can add its last line and end during the search.
+            boolean hasEnded = !process.isAlive() && readers.stream().noneMatch(Thread::isAlive);
             var found = java.util.stream.Stream.concat(output.stream(), errors.stream())
                     .filter(wanted)
                     .findFirst();
-            if (!alive && found.isEmpty() && readers.stream().noneMatch(Thread::isAlive)) {
+            if (hasEnded && found.isEmpty()) {
                 throw new AssertionError(what + " ended with " + process.exitValue() + describeOutput());
             }
             return found;
