@@ -162,7 +162,7 @@ abstract class PerDatagramCases {
     @Test
     @Order(Integer.MAX_VALUE)
     void the_trace_command_shows_each_datagram_with_its_target_and_each_reply() throws IOException {
-        int datagrams = 10;
+        int datagrams = 32; // enough to reach both targets, whatever the hash
         String listener = Site.VIP_V4 + ":" + SCATTERED;
         try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
             String client = Office.CLIENT.v4() + ":" + udp.socket().getLocalPort();
