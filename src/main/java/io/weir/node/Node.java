@@ -182,8 +182,7 @@ public final class Node implements AutoCloseable {
                         new DsrCheckRoutes(dataplane.checks())::put),
                 TargetProbes::close);
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
-        clusterService.ifPresent(
-                cluster -> cluster.replicate(dataplane, () -> engine.snapshot().proxyNames(), resources));
+        clusterService.ifPresent(cluster -> cluster.replicate(dataplane, engine, resources));
         FailureLog failures = resources.add(
                 new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close);
         Optional<FlowStream.Observer> replication = clusterService.flatMap(ClusterService::observer);

@@ -187,6 +187,7 @@ class PeerFlowsTest {
             assertThat(dataplane.flowsOn(2)).isPositive(); // every target counts as in use until the first table scan
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
+            assertThat(shadows.usedAmong(Set.of(target(0), target(1)))).containsExactly(target(0));
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));
             assertThat(dataplane.flowsOn(3)).isPositive(); // a new target counts as in use until the next table scan
             shadows.forget(PEER);

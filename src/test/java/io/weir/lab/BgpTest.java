@@ -270,11 +270,30 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void standby_is_refused_if_the_peer_lacks_a_target_that_has_open_connections() throws Exception {
+    void direct_return_connections_survive_a_standby_if_the_peer_lacks_their_target() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);
+            client.mark();
             cluster.edit(TWO, text -> text.replace("\"10.0.0.2\"", "\"10.0.0.3\""));
+            cluster.start(TWO);
+            cluster.awaitRoutes(ONE, TWO);
+
+            Await.until(
+                    "the peer can take all connections",
+                    () -> cluster.api(ONE, "POST", "standby").contains("the VIPs have left it"));
+            cluster.awaitRoutes(TWO);
+            allLive(client, CONNECTIONS);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void standby_is_refused_if_the_peer_lacks_a_proxy_that_has_open_connections() throws Exception {
+        try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
+                CheckingClient client = CheckingClient.start(cluster.rack())) {
+            client.hold(CONNECTIONS);
+            cluster.edit(TWO, text -> text.replace(":name \"web\"", ":name \"other\""));
             cluster.start(TWO);
             cluster.awaitRoutes(ONE, TWO);
 

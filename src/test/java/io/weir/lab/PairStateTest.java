@@ -23,7 +23,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Tests the state that two nodes in full NAT mode share: connection counts, persistence and the choice of a backup
- * target. Each test has its own proxies and servers. The order is fixed, because the third test kills the first node.
+ * target. Each test has its own proxies and servers. The order is fixed, because the fifth test kills the first node.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -34,12 +34,16 @@ class PairStateTest {
     private static final int DATABASE = 8002;
     private static final int LIMIT = 6;
 
+    /** A target that no test connects to. Its port differs from the servers' ports, so it does not mark them. */
+    private static final String ABSENT = "192.0.2.99:7099";
+
     private static Lab lab;
     private static Switch lan;
     private static Host client;
     private static Host first;
     private static Host second;
     private static Program firstNode;
+    private static Program secondNode;
     private static long readyAt;
 
     @BeforeAll
@@ -51,8 +55,8 @@ class PairStateTest {
         second = lan.addHost("lb2", 2);
         lab.writeKey("keyring");
         firstNode = new Weir(first, "lb1").begin(config(1, ""));
-        List.of(firstNode, new Weir(second, "lb2").begin(config(2, "")))
-                .forEach(node -> node.await(line -> line.contains(" ready: ")));
+        secondNode = new Weir(second, "lb2").begin(config(2, ""));
+        List.of(firstNode, secondNode).forEach(node -> node.await(line -> line.contains(" ready: ")));
         readyAt = System.nanoTime();
     }
 
@@ -112,9 +116,59 @@ class PairStateTest {
         service.awaitOpen(first, 0);
     }
 
-    /** The client simulates a failover by switching to the second node's address. */
     @Test
     @Order(3)
+    void connections_survive_a_failover_to_a_node_that_has_not_discovered_their_target() throws IOException {
+        LimitedService service = LimitedService.discovered("added", 33, "192.0.2.83", 7001, false);
+        List<Conversation> open = List.of(service.connect(), service.connect());
+
+        assertSurviveFailover(service, open);
+    }
+
+    @Test
+    @Order(4)
+    void connections_of_a_removed_target_survive_a_failover_to_a_node_that_has_rebooted_since() throws IOException {
+        LimitedService service = LimitedService.discovered("removed", 34, "192.0.2.84", 7002, true);
+        List<Conversation> open = List.of(service.connect(), service.connect());
+        List.of(first, second).forEach(node -> listTarget(node, service, ABSENT));
+
+        secondNode.stop();
+        Weir weir = new Weir(second, "lb2");
+        weir.detach();
+        secondNode = weir.begin(config(2, service.discoveringProxy(second)));
+        secondNode.await(line -> line.contains(" ready: "));
+        readyAt = System.nanoTime();
+
+        assertSurviveFailover(service, open);
+    }
+
+    /** Replaces a node's file of targets, and waits until this target is the proxy's only one. */
+    private static void listTarget(Host node, LimitedService service, String target) {
+        node.run("echo %s > %s.new && mv %2$s.new %2$s".formatted(target, service.file(node)));
+        Await.until(
+                node.role() + " has only " + target, () -> service.targets(node).equals(List.of(target)));
+    }
+
+    private static void assertSurviveFailover(LimitedService service, List<Conversation> open) throws IOException {
+        for (Conversation conversation : open) {
+            String explain = "explain?client=192.0.2.10:%d&vip=%s:%d"
+                    .formatted(conversation.local().getPort(), service.vip(), LIMITED);
+            Await.until(
+                    "the second node has the replica",
+                    () -> new Console(second).get(explain).toString().contains("this node has a replica"));
+        }
+        service.moveVip(first, second);
+        for (Conversation conversation : open) {
+            assertThat(conversation.seen().server()).isEqualTo("server");
+        }
+        assertThat(service.targets(second)).containsExactly(ABSENT);
+        open.forEach(Conversation::close);
+        service.awaitOpen(second, 0);
+    }
+
+    /** The client simulates a failover by switching to the second node's address. */
+    @Test
+    @Order(5)
     void both_nodes_agree_on_persistence_entries_and_on_whether_the_backup_target_is_active() throws IOException {
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(
@@ -165,7 +219,7 @@ class PairStateTest {
      * node with a real configuration.
      */
     @Test
-    @Order(4)
+    @Order(6)
     void a_newly_configured_node_is_not_ready_until_it_is_in_sync_with_its_peer() {
         Host host = lan.addHost("lb3", 3);
         Weir weir = new Weir(host, "lb3");
@@ -206,6 +260,35 @@ class PairStateTest {
                     {:name "%s" :mode :full-nat :listen {:interfaces ["eth0"] :address "%s" :port %d} :when-no-target :reject
                      :default-target [{:ip "192.0.2.%d" :port %3$d :max-connections %d}]}""".formatted(name, vip, LIMITED, number, LIMIT));
             return new LimitedService(server, vip);
+        }
+
+        /** Like {@link #start}, but each node reads the server from its own file, and there is no limit. */
+        static LimitedService discovered(String name, int number, String vip, int port, boolean isOnBoth) {
+            LimitedService service = new LimitedService(lan.addHost(name, number), vip);
+            Backend.start(service.server(), "server", port);
+            first.address("eth0", vip + "/32");
+            lab.write(service.file(first).getFileName().toString(), "192.0.2.%d:%d\n".formatted(number, port));
+            lab.write(
+                    service.file(second).getFileName().toString(),
+                    isOnBoth ? "192.0.2.%d:%d\n".formatted(number, port) : ABSENT + "\n");
+            new Weir(first, "lb1").reconfigure(config(1, service.discoveringProxy(first)));
+            new Weir(second, "lb2").reconfigure(config(2, service.discoveringProxy(second)));
+            awaitSync();
+            return service;
+        }
+
+        Path file(Host node) {
+            return lab.file(server.role() + "-" + node.role() + ".txt");
+        }
+
+        String discoveringProxy(Host node) {
+            return """
+                    {:name "%s" :mode :full-nat :listen {:interfaces ["eth0"] :address "%s" :port %d}
+                     :default-target [{:file "%s"}]}""".formatted(server.role(), vip, LIMITED, file(node));
+        }
+
+        List<String> targets(Host node) {
+            return new Console(node).get("health/" + server.role()).findValuesAsText("target-id");
         }
 
         Conversation connect() throws IOException {

@@ -10,17 +10,21 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The flows that are replicated from peers (shadows). They are stored in the kernel's flow table, so they survive a
@@ -39,6 +43,7 @@ public final class ShadowTable implements Shadows {
 
     private final Runnable createPortIndex;
     private boolean hasAskedForPortIndex;
+    private Consumer<List<FlowRecord>> unknownFlows = _ -> {};
 
     /**
      * Opens the table. Removes any replicas from an earlier process whose owning peer can no longer be identified.
@@ -74,6 +79,20 @@ public final class ShadowTable implements Shadows {
         table.owners().forEach(table::forget);
     }
 
+    /** Sets the receiver of stored replicas whose target or proxy is unknown. Call this before replication starts. */
+    public void reportUnknown(Consumer<List<FlowRecord>> receiver) {
+        unknownFlows = receiver;
+    }
+
+    /** Scans the table, and returns those of these targets that a replica uses. Thread-safe. */
+    public Set<Endpoint> usedAmong(Set<Endpoint> targets) {
+        Set<Endpoint> unused = new HashSet<>(targets);
+        if (!targets.isEmpty() && size() > 0) {
+            ShadowTargets.removeUsed(objects.map(MapShape.FLOWS), unused, Thread.currentThread()::isInterrupted);
+        }
+        return targets.stream().filter(target -> !unused.contains(target)).collect(Collectors.toSet());
+    }
+
     @Override
     public Result put(NodeId owner, List<FlowRecord> flows) {
         OptionalInt number = owners.number(owner);
@@ -106,6 +125,9 @@ public final class ShadowTable implements Shadows {
                 });
         flows.forEach(batch::add);
         batch.run();
+        if (!unknown.isEmpty()) {
+            unknownFlows.accept(unknown);
+        }
         return new Result(stored[0], kept, refused, unknown);
     }
 

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -79,15 +80,7 @@ public final class ShadowTargets implements AutoCloseable {
         Set<Endpoint> unused = new HashSet<>();
         try {
             targets.read().values().forEach(endpoint -> unused.add(withoutZone(endpoint)));
-            FlowTable.walkRecords(maps.apply(MapShape.FLOWS), stored -> {
-                if (stored.state() == FlowState.SHADOWED) {
-                    Flow.Peer target = stored.target();
-                    unused.remove(new Endpoint(target.address(), Optional.empty(), target.port()));
-                    unused.remove(new Endpoint(
-                            target.address(), Optional.empty(), 0)); // a target with port 0 matches any port
-                }
-                return !closed;
-            });
+            removeUsed(maps.apply(MapShape.FLOWS), unused, () -> closed);
         } catch (RuntimeException failed) {
             LOG.warn("cannot read the targets of peers' connections: {}", failed.toString());
             return;
@@ -96,6 +89,18 @@ public final class ShadowTargets implements AutoCloseable {
             idle = Optional.of(unused);
             walked = nanos.getAsLong();
         }
+    }
+
+    /** Scans the flow table, and removes the targets that a peer's flow uses from {@code targets}. */
+    static void removeUsed(BpfMap flows, Set<Endpoint> targets, BooleanSupplier isStopped) {
+        FlowTable.walkRecords(flows, stored -> {
+            if (stored.state() == FlowState.SHADOWED) {
+                Flow.Peer target = stored.target();
+                targets.remove(new Endpoint(target.address(), Optional.empty(), target.port()));
+                targets.remove(new Endpoint(target.address(), Optional.empty(), 0)); // port 0 matches any port
+            }
+            return !isStopped.getAsBoolean();
+        });
     }
 
     /** Waits until a running scan has stopped using the maps. */

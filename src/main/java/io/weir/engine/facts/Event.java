@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** An input to the engine: a command or an observation that can change what the data path should do. */
 public sealed interface Event {
@@ -243,6 +245,27 @@ public sealed interface Event {
 
     /** The targets of every source that has a list, keyed by the source's text, such as {@code file:web.json}. */
     record Discovered(Map<String, Listing> sources) implements Fact {}
+
+    /** Targets of the peers' TCP connections that have no index on this node. A takeover needs that index. */
+    record ReplicasStored(Set<Endpoint> targets) implements Fact {
+
+        public static final ReplicasStored NONE = new ReplicasStored(Set.of());
+
+        /** The target map has no room for more. */
+        private static final int MAX_TARGETS = 16_384;
+
+        public ReplicasStored {
+            targets = Set.copyOf(targets);
+        }
+
+        @Override
+        public ReplicasStored after(Fact earlier) {
+            return new ReplicasStored(Stream.concat(((ReplicasStored) earlier).targets.stream(), targets.stream())
+                    .distinct()
+                    .limit(MAX_TARGETS)
+                    .collect(Collectors.toSet()));
+        }
+    }
 
     /** Changed results of health checks. An empty value means that the target is no longer checked. */
     record HealthChanged(Map<ProxyTarget, Optional<Checked>> targets) implements Fact {

@@ -74,7 +74,7 @@ public final class StateFold {
                 state.desired().isEmpty() ? state : state.with(TargetFold.counted(state, counted, now));
             case Event.LinksChanged changed -> state.with(state.observed().withLinks(changed.links()));
             case Event.PathsChanged changed -> state.with(state.observed().withPaths(changed.interfaces()));
-            case Event.NetworkChanged _ -> state; // changes no state; the class Reconciliation handles it
+            case Event.NetworkChanged _, Event.ReplicasStored _ -> state; // the class Reconciliation handles these
             case Event.NamesResolved resolved ->
                 state.with(state.observed().withNames(resolved.addresses(), resolved.former()));
             case Event.Discovered discovered -> HealthFold.discovered(state, discovered.sources(), now);

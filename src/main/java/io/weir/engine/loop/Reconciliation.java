@@ -46,6 +46,9 @@ final class Reconciliation {
     /** Whether the network has changed and the data path's cached next hops have not been invalidated yet. */
     private boolean networkChanged;
 
+    /** The targets of replicas that the next plan must give an index. */
+    private Event.ReplicasStored replicas = Event.ReplicasStored.NONE;
+
     private long countsAt = Long.MAX_VALUE;
 
     Reconciliation(
@@ -124,6 +127,9 @@ final class Reconciliation {
                 state = StateFold.fold(state, fact, now);
                 peerUpdates.folded(fact);
                 networkChanged |= fact instanceof Event.NetworkChanged;
+                if (fact instanceof Event.ReplicasStored stored) {
+                    replicas = stored.after(replicas);
+                }
             }
         }
     }
@@ -218,7 +224,11 @@ final class Reconciliation {
 
     private Installed installed(Set<Integer> idle, long now) {
         return new Installed(
-                installer.installed(), idle, () -> retirementChecks.oldestFlows(now), retirementChecks.isDue(now));
+                installer.installed(),
+                idle,
+                replicas.targets(),
+                () -> retirementChecks.oldestFlows(now),
+                retirementChecks.isDue(now));
     }
 
     /** Writes the planned changes to the kernel. Returns new attach and detach errors, by interface name. */
@@ -292,6 +302,7 @@ final class Reconciliation {
                 planned = ImagePlanner.derive(next, before, installed, now);
             }
             plan = Optional.of(planned);
+            replicas = Event.ReplicasStored.NONE;
         }
         state = next;
     }

@@ -89,6 +89,7 @@ public final class ImagePlanner {
         Map<String, Integer> proxies = ProxyNumbers.assign(state, unaffected, previous, installed);
         claim(unaffected, proxies);
         release();
+        installed.replicaTargets().forEach(targets::retain);
         switchGroups();
         Set<GroupKey> goneSlices = groups.slices(groups.gone()).keySet();
         groups.settle();

@@ -1,6 +1,7 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.image.Image;
+import io.weir.model.Endpoint;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -11,13 +12,18 @@ import java.util.function.Supplier;
  *
  * @param image the contents of the BPF maps. An id is not reused while it appears in these maps
  * @param idleTargets the indices of targets without flows
+ * @param replicaTargets the targets of the peers' TCP connections that need an index
  * @param oldestFlows supplies the age of each proxy's oldest flow, by proxy id. Each call scans the flow table
  * @param checksRetiring true to look for remaining connections on interfaces whose listeners were removed
  */
 public record Installed(
-        Image image, Set<Integer> idleTargets, Supplier<Map<Integer, Duration>> oldestFlows, boolean checksRetiring) {
+        Image image,
+        Set<Integer> idleTargets,
+        Set<Endpoint> replicaTargets,
+        Supplier<Map<Integer, Duration>> oldestFlows,
+        boolean checksRetiring) {
 
     static Installed unused(Image image) {
-        return new Installed(image, Set.of(), Map::of, false);
+        return new Installed(image, Set.of(), Set.of(), Map::of, false);
     }
 }

@@ -26,6 +26,7 @@ final class ListenerPorts {
     private final SharedMap.Edit<PortRange, ListenerPort> ports;
     private final BitSet changed = new BitSet();
     private final Set<PortRange> inUse = new HashSet<>();
+    private final Ids.Targets previousTargets;
     private final Installed installed;
     private final long reuseDelayMs;
     private final long now;
@@ -33,6 +34,7 @@ final class ListenerPorts {
     ListenerPorts(Desired desired, Ids previous, Installed installed, long now) {
         this.before = previous.listenerPorts();
         this.ports = before.edit();
+        this.previousTargets = previous.targets();
         this.installed = installed;
         this.reuseDelayMs = ReuseDelay.targetMs(desired.settings());
         this.now = now;
@@ -61,7 +63,7 @@ final class ListenerPorts {
         before.forEach((port, known) -> {
             boolean idles = known.idleSince() != Ids.IN_USE;
             if (!inUse.contains(port) && !idles) {
-                put(port, new ListenerPort(known.bits(), known.targets(), now));
+                put(port, new ListenerPort(known.bits(), withUnconfigured(known.targets()), now));
             } else if (!inUse.contains(port)
                     && ReuseDelay.isOver(known.idleSince(), reuseDelayMs, now)
                     && installed.idleTargets().containsAll(known.targets())) {
@@ -72,6 +74,15 @@ final class ListenerPorts {
         if (!gone.isEmpty()) {
             forget(gone);
         }
+    }
+
+    /** Adds the targets that no group has. They may have connections of any listener, taken over from a peer. */
+    private Set<Integer> withUnconfigured(Set<Integer> targets) {
+        Set<Integer> all = new HashSet<>(targets);
+        previousTargets.taken().stream()
+                .filter(index -> previousTargets.uses().of(index) == 0)
+                .forEach(all::add);
+        return all;
     }
 
     private void forget(Set<Integer> gone) {

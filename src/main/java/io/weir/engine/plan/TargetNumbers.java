@@ -17,6 +17,9 @@ final class TargetNumbers {
     /** The capacity of the target map (bpf/abi/config_maps.h). */
     static final int CAPACITY = 16_384;
 
+    /** The number of indices that targets of replicas leave free, so that the configuration can still grow. */
+    private static final int RESERVED = 1_024;
+
     private final SharedMap.Edit<Endpoint, TargetId> targets;
     private final SharedMap.Edit<Integer, Endpoint> endpoints;
     private final SharedMap.Edit<Integer, PortUse> ports;
@@ -64,11 +67,18 @@ final class TargetNumbers {
         }
     }
 
-    private int free(Endpoint endpoint) {
-        int index = taken.nextClearBit(Ids.FIRST);
-        while (inMaps.get(index)) {
-            index = taken.nextClearBit(index + 1);
+    /**
+     * Gives the target of a peer's TCP connection an index, if there is room. No group refers to it, so it is treated
+     * like a target that was just removed.
+     */
+    void retain(Endpoint endpoint) {
+        if (isKnown(endpoint) || nextFree() < CAPACITY - RESERVED) {
+            release(new int[] {claim(endpoint, PortBits.TARGET_TCP)});
         }
+    }
+
+    private int free(Endpoint endpoint) {
+        int index = nextFree();
         if (index >= CAPACITY) {
             throw new RefusedException(
                     Reason.NO_ROOM,
@@ -76,6 +86,14 @@ final class TargetNumbers {
                             + " are in use, including removed targets that still have connections");
         }
         taken.set(index);
+        return index;
+    }
+
+    private int nextFree() {
+        int index = taken.nextClearBit(Ids.FIRST);
+        while (inMaps.get(index)) {
+            index = taken.nextClearBit(index + 1);
+        }
         return index;
     }
 

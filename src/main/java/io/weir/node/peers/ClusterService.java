@@ -60,7 +60,6 @@ public final class ClusterService implements AutoCloseable {
     private volatile Keyring keys;
     private volatile BooleanSupplier isOut = () -> true;
     private final InitialSync initialSync;
-    private final Scheduler scheduler = new Scheduler();
     private Snapshot seen = Snapshot.NONE;
     private volatile Supplier<Optional<String>> revisions = Optional::empty;
 
@@ -126,11 +125,13 @@ public final class ClusterService implements AutoCloseable {
      * replicate.
      *
      * @param parts collects the resources that must be closed later
-     * @param proxyNames supplies the proxy names by proxy ID; must return a new map instance whenever they change
      */
-    public void replicate(KernelDataplane dataplane, Supplier<Map<Integer, String>> proxyNames, OpenResources parts) {
+    public void replicate(KernelDataplane dataplane, Engine engine, OpenResources parts) {
         if (settings.sharesFlows()) {
+            Supplier<Map<Integer, String>> proxyNames = () -> engine.snapshot().proxyNames();
             ShadowTable shadows = dataplane.shadows(proxyNames);
+            ReplicaTargets targets = new ReplicaTargets(engine::tell, shadows::usedAmong);
+            shadows.reportUnknown(unknown -> targets.stored(unknown, engine.snapshot()));
             ReplicationThread thread = parts.add(
                     ReplicationThread.start(
                             membership.self(),
@@ -139,6 +140,8 @@ public final class ClusterService implements AutoCloseable {
                             settings.gossip().pushPull()),
                     ReplicationThread::close);
             flows = Optional.of(thread);
+            parts.add(new Scheduler(), Scheduler::close)
+                    .loop("clustering", () -> awaitConfiguration(engine, thread, targets));
             networkChanged();
             facts.unclaimedFlows(peer -> thread.status().shadowsOf(peer) > 0);
             membership.replicateFlows(thread);
@@ -188,7 +191,7 @@ public final class ClusterService implements AutoCloseable {
                         () -> peers.lacking(membership.self())
                                 .map(
                                         peer -> membership.nameOf(peer)
-                                                + " lacks some of this node's connections: it needs the same targets, and room in :max-connections"));
+                                                + " lacks some of this node's connections: it needs the same proxies and targets, and room in :max-connections"));
     }
 
     private PeerReadiness askPeers() {
@@ -241,7 +244,6 @@ public final class ClusterService implements AutoCloseable {
     public void start(Engine engine, TargetProbes probes) {
         facts.start(membership, engine, probes);
         probes.shareChecks(facts::checks);
-        flows.ifPresent(replication -> scheduler.loop("clustering", () -> awaitConfiguration(engine, replication)));
         membership.start();
     }
 
@@ -249,11 +251,13 @@ public final class ClusterService implements AutoCloseable {
      * Waits for a configuration change. If the targets or proxies have changed, asks the peers to resend the flows that
      * this node could not store earlier because it did not know their target or proxy.
      */
-    private void awaitConfiguration(Engine engine, ReplicationThread replication) throws InterruptedException {
+    private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
+            throws InterruptedException {
         Snapshot before = seen;
         seen = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));
         if (!seen.targets().equals(before.targets()) || !seen.proxyNames().equals(before.proxyNames())) {
             replication.configured();
+            targets.changed(before, seen);
         }
     }
 
@@ -322,7 +326,6 @@ public final class ClusterService implements AutoCloseable {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
-            scheduler.close();
             facts.close();
             membership.close();
         }

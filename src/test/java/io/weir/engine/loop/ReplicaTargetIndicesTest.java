@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.Event;
+import io.weir.engine.plan.PortBits;
+import io.weir.model.Endpoint;
+import io.weir.testing.Edns;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests how the engine keeps the targets that only the peers' connections use. */
+class ReplicaTargetIndicesTest {
+
+    private static final Endpoint OWN = Endpoint.of("10.0.0.1", 8080);
+    private static final Endpoint PEERS = Endpoint.of("10.1.0.1", 9090);
+    private static final int PEERS_INDEX = 2;
+    private static final long AFTER_REUSE_DELAY_MS = 200_000;
+
+    private final Rig rig = new Rig();
+
+    @BeforeEach
+    void start() {
+        rig.links("eth0=2 eth1=3");
+        apply(OWN);
+    }
+
+    private void apply(Endpoint target) {
+        rig.submit(new Event.Apply(Edns.desired("""
+                        {:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.1" :port 80}
+                         :default-target ["%s"]}""".formatted(target), ""))).join();
+    }
+
+    private void storeReplica() {
+        rig.tell(new Event.ReplicasStored(Set.of(PEERS)));
+        rig.flows.put(PEERS_INDEX, 1L);
+    }
+
+    private Map<Integer, Endpoint> installed() {
+        return rig.dataplane.read().targets();
+    }
+
+    @Test
+    void the_target_gets_an_index_and_a_reply_path_but_is_in_no_group() {
+        storeReplica();
+        rig.tell(new Event.PathsChanged(Map.of(OWN, "eth0", PEERS, "eth1")));
+
+        assertThat(installed()).containsEntry(PEERS_INDEX, PEERS);
+        assertThat(rig.dataplane.read().ports()).containsEntry(PEERS.port(), PortBits.TARGET_TCP);
+        assertThat(rig.dataplane.read().hooks()).containsKey("eth1");
+        assertThat(rig.engine.snapshot().proxies().stream().flatMap(Snapshot.ProxyStatus::endpoints))
+                .containsExactly(OWN);
+    }
+
+    @Test
+    void the_target_survives_a_restart_and_is_freed_after_its_last_flow() {
+        storeReplica();
+        rig.restart();
+        start();
+        rig.pass(AFTER_REUSE_DELAY_MS);
+        assertThat(installed()).containsEntry(PEERS_INDEX, PEERS);
+
+        rig.flows.clear();
+        rig.pass(AFTER_REUSE_DELAY_MS);
+        assertThat(installed().values()).containsExactly(OWN);
+        assertThat(rig.dataplane.read().ports()).doesNotContainKey(PEERS.port());
+    }
+
+    @Test
+    void the_target_keeps_its_index_once_it_is_configured() {
+        storeReplica();
+        apply(PEERS);
+        storeReplica();
+        rig.flows.clear();
+        rig.pass(AFTER_REUSE_DELAY_MS);
+
+        assertThat(installed()).isEqualTo(Map.of(PEERS_INDEX, PEERS));
+    }
+
+    @Test
+    void the_port_of_a_removed_listener_stays_marked_while_the_target_has_flows() {
+        storeReplica();
+        rig.submit(new Event.RemoveProxy("web")).join();
+        rig.pass(AFTER_REUSE_DELAY_MS);
+        assertThat(rig.dataplane.read().ports()).containsKey(80);
+
+        rig.flows.clear();
+        rig.pass(AFTER_REUSE_DELAY_MS);
+        assertThat(rig.dataplane.read().ports()).isEmpty();
+    }
+
+    @Test
+    void too_many_targets_cause_no_error_and_leave_room_for_the_configuration() {
+        rig.tell(new Event.ReplicasStored(IntStream.rangeClosed(1, 20_000)
+                .mapToObj(port -> Endpoint.of("10.2.0.1", port))
+                .collect(Collectors.toSet())));
+        assertThat(installed()).hasSize(15_359);
+        assertThat(rig.engine.snapshot().errors()).isZero();
+
+        apply(PEERS);
+        assertThat(installed()).containsValue(PEERS);
+    }
+}
