@@ -4,7 +4,8 @@
 # to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
 # If the earlier revision does not support full NAT, it must not receive full-NAT connections, and they must count as unprotected.
 # The same applies to connections from IPv6 to IPv4, which are open all the time and must not hinder the replication of the others.
-# Only the node of this revision has :per-datagram, :on-idle :reset and :source-networks. They must work beside the earlier node.
+# Only the node of this revision has :per-datagram, :on-idle :reset, :source-networks and a file of targets. They must work beside the earlier
+# node, which must ignore the frames that compare discovered targets.
 # Flows of fragmented datagrams move between the nodes too.
 set -euo pipefail
 
@@ -119,7 +120,8 @@ sed -i 's/^{:proxies \[/&{:name "split" :mode :full-nat :listen {:interfaces ["f
 sed -i -e 's|:settings {|&:bgp {:enabled true :control-socket "'"$work"'/bird.ctl"} :source-networks ["10.77.9.0/28"] :source-addresses ["10.77.9.2"] |' \
 	-e 's/:name "idle"/& :connection-timeout-sec 5 :on-idle :reset/' \
 	-e 's/^{:proxies \[/&{:name "spread" :per-datagram true :listen {:interfaces ["front"] :address "192.0.2.80" :port 53 :protocols [:udp]}\
-    :default-target ["10.77.2.9:8080" "10.77.2.9:8081"]}/' "$work/new.edn"
+    :default-target {:file "spread.txt"}}/' "$work/new.edn"
+printf '10.77.2.9:%d\n' 8080 8081 >"$work/spread.txt"
 withheld=5 files=("$work/new.edn") # the number of connections that clients.py holds
 [[ ! -e $old/bpf/packet/cross_family.h ]] || withheld=0 files+=("$work/old.edn")
 sed -i 's/^{:proxies \[/&{:name "cross" :mode :full-nat :source-addresses ["10.77.2.2"] :listen {:interfaces ["front"] :address "fd77:1::2" :port 80}\

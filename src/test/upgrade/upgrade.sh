@@ -123,13 +123,14 @@ await "still work" "$work/large.log"
 echo "after the upgrade: $(tail -n 1 "$work/large.log")"
 
 # The new keys must work after the upgrade. :on-idle applies to the adopted connections too, and must end only the idle one.
+printf '10.77.2.2:%d\n' 8080 8081 >"$work/spread.txt"
 cat >"$work/web.edn" <<EDN
 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
             :default-target {:ip "10.77.2.2" :port 8080} :connection-timeout-sec 5 :on-idle :reset}
            {:name "cross" :listen {:interfaces ["front"] :address "fd77:1::1" :port 80}
             :default-target {:ip "10.77.2.2" :port 8080} :mode :full-nat :cross-family true}
            {:name "spread" :listen {:interfaces ["front"] :address "192.0.2.80" :port 53 :protocols [:udp]}
-            :default-target ["10.77.2.2:8080" "10.77.2.2:8081"] :per-datagram true}
+            :default-target {:file "spread.txt"} :per-datagram true}
            {:name "split" :listen {:interfaces ["front"] :address "192.0.2.80" :port 55 :protocols [:udp]}
             :default-target {:ip "10.77.2.2" :port 8080} :mode :full-nat}
            {:name "routed" :listen {:interfaces ["front"] :address "192.0.2.80" :port 82}
