@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.CompiledClass;
 import io.weir.config.ConfigFile;
 import io.weir.engine.BackupMarks;
+import io.weir.engine.Snapshot;
 import io.weir.probe.Probe;
 import io.weir.stats.Connections;
 import java.lang.classfile.CodeElement;
@@ -33,17 +34,20 @@ class HiddenFieldsTest {
      * Maps each record with hidden fields (fields stored in an {@link AnnotatedList}) to the classes that may call its
      * constructors. All other code must copy the record with a {@code with} method, which keeps those fields.
      */
-    private static final Map<Class<?>, List<String>> CREATORS = Map.of(
-            Proxy.class, List.of("ProxyKeys", "Flags"),
-            Listen.class, List.of("ListenKeys", "Flags"),
-            Group.class, List.of("GroupKind", "Flags"),
-            HealthCheck.class, List.of("HealthCheckKeys", "HealthChecks"),
-            Cluster.class, List.of("ClusterKeys"),
-            ControlPlane.class, List.of("SettingsKeys"),
-            Settings.class, List.of("SettingsKeys"),
-            Probe.class, List.of("HealthChecks", "ProbeRoutes"),
-            BgpStatus.class, List.of("Announcer", "Bird"),
-            Connections.Page.class, List.of());
+    private static final Map<Class<?>, List<String>> CREATORS = Map.ofEntries(
+            Map.entry(Proxy.class, List.of("ProxyKeys", "Flags")),
+            Map.entry(Listen.class, List.of("ListenKeys", "Flags")),
+            Map.entry(Group.class, List.of("GroupKind", "Flags")),
+            Map.entry(HealthCheck.class, List.of("HealthCheckKeys", "HealthChecks")),
+            Map.entry(Cluster.class, List.of("ClusterKeys")),
+            Map.entry(ControlPlane.class, List.of("SettingsKeys")),
+            Map.entry(Settings.class, List.of("SettingsKeys")),
+            Map.entry(Probe.class, List.of("HealthChecks", "ProbeRoutes")),
+            Map.entry(BgpStatus.class, List.of("Announcer", "Bird")),
+            Map.entry(Connections.Page.class, List.of()),
+            Map.entry(Snapshot.ProxyStatus.class, List.of("SnapshotBuilder")),
+            Map.entry(Snapshot.RouteStatus.class, List.of("ProxyParts$ProxyPlanner")),
+            Map.entry(Snapshot.SniRouteStatus.class, List.of("ProxyParts$ProxyPlanner")));
 
     private static final List<CompiledClass> WEIR = CompiledClass.ofProgram();
 
@@ -127,6 +131,7 @@ class HiddenFieldsTest {
                                 type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
+                // BackupMarks attaches its field to the lists of the three records of Snapshot.
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
                         .map(Class::getName)
                         .toList());
