@@ -9,6 +9,7 @@ import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Tests the state that two nodes in full NAT mode share: connection counts, persistence and the choice of a backup
- * target. Each test has its own proxies and servers. The order is fixed, because the fifth test kills the first node.
+ * target. Each test has its own proxies and servers. The order is fixed, because the sixth test kills the first node.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -142,6 +143,31 @@ class PairStateTest {
         assertSurviveFailover(service, open);
     }
 
+    /** The nodes share a file system, so the file is deleted after the first node has read it, and before the second. */
+    @Test
+    @Order(5)
+    void both_nodes_report_that_their_discovered_targets_differ_until_they_agree() throws IOException {
+        Path file = lab.write("differing.txt", ABSENT + "\n");
+        String proxy = """
+                {:name "differing" :mode :full-nat :listen {:interfaces ["eth0"] :port 8003}
+                 :default-target {:file "%s" :optional true :dns-refresh-seconds 5}}""".formatted(file);
+        new Weir(first, "lb1").reconfigure(config(1, proxy));
+        Files.delete(file);
+        new Weir(second, "lb2").reconfigure(config(2, proxy));
+        Await.until("both nodes report the difference", () -> reportsDifference(first) && reportsDifference(second));
+
+        lab.write("differing.txt", ABSENT + "\n");
+        Await.until("neither node reports it", () -> !reportsDifference(first) && !reportsDifference(second));
+    }
+
+    private static boolean reportsDifference(Host node) {
+        return new Console(node)
+                .get("status")
+                .path("outages")
+                .findValuesAsText("kind")
+                .contains("targets_differ");
+    }
+
     /** Replaces a node's file of targets, and waits until this target is the proxy's only one. */
     private static void listTarget(Host node, LimitedService service, String target) {
         node.run("echo %s > %s.new && mv %2$s.new %2$s".formatted(target, service.file(node)));
@@ -168,7 +194,7 @@ class PairStateTest {
 
     /** The client simulates a failover by switching to the second node's address. */
     @Test
-    @Order(5)
+    @Order(6)
     void both_nodes_agree_on_persistence_entries_and_on_whether_the_backup_target_is_active() throws IOException {
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(
@@ -219,7 +245,7 @@ class PairStateTest {
      * node with a real configuration.
      */
     @Test
-    @Order(6)
+    @Order(7)
     void a_newly_configured_node_is_not_ready_until_it_is_in_sync_with_its_peer() {
         Host host = lan.addHost("lb3", 3);
         Weir weir = new Weir(host, "lb3");
