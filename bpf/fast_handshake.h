@@ -53,13 +53,13 @@ static __always_inline struct target_counters *reachable_target(const struct pac
 	return counters;
 }
 
+/* "mode" must be a constant, so that the compiler leaves out the code for the other NAT mode. */
 static __always_inline int send_request(hook_context *context, const struct packet *packet,
-					const struct flow_entry *entry, struct target_counters *counters)
+					const struct flow_entry *entry, struct target_counters *counters, __u32 mode)
 {
 	struct rewrite rewrite;
 
-	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD,
-		     entry->flow.mode & MODE_FULL_NAT);
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, mode);
 	return count_and_send(rewrite_packet(context, packet, &rewrite, &counters->hop, 0), packet, &entry->flow,
 			      DIRECTION_FORWARD, &counters->hop, counters);
 }
@@ -78,8 +78,11 @@ static __always_inline int send_unchanged(hook_context *context, const struct pa
 static __always_inline int send_to_target(hook_context *context, const struct packet *packet,
 					  const struct flow_entry *entry, struct target_counters *counters)
 {
-	return mode_keeps_addresses(entry->flow.mode) ? send_unchanged(context, packet, entry, counters) :
-							send_request(context, packet, entry, counters);
+	if (mode_keeps_addresses(entry->flow.mode))
+		return send_unchanged(context, packet, entry, counters);
+	if (mode_translates_source(&entry->flow))
+		return send_request(context, packet, entry, counters, MODE_FULL_NAT);
+	return send_request(context, packet, entry, counters, MODE_NAT);
 }
 
 /* Whether a packet still fits the next hop's MTU after the flow's tunnel header is added. */
@@ -104,10 +107,13 @@ __noinline int forward_syn(hook_context *context, struct scratch *scratch)
 		return SLOW_PATH;
 	entry = &scratch->entry;
 	mode_plain_key(entry, packet.family, &packet.key, DIRECTION_FORWARD, settings);
+	if (!settings->port_sets) /* no proxy uses full NAT, so the cache miss can overlap with the listener lookup */
+		prefetch_home_bucket(entry);
 	service = listener_find(&packet);
 	if (!service || !mode_has_fast_syn(service))
 		return SLOW_PATH;
-	prefetch_for_insert(entry, service);
+	if (settings->port_sets)
+		prefetch_for_insert(entry, service);
 	if (is_multicast(context, &packet) || bypasses_listener(context, &packet, service) ||
 	    select_target(&packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;
@@ -227,25 +233,19 @@ static __always_inline bool write_if_unchanged(const struct unlocked_read *read,
 	return is_unchanged;
 }
 
-__noinline int forward_syn_ack(hook_context *context, struct scratch *scratch)
+/*
+ * Forwards the SYN-ACK of the flow in "entry". "rewrite" is working memory. "mode" must be a constant, so that the
+ * compiler leaves out the code for the other NAT mode.
+ */
+static __always_inline int send_syn_ack(hook_context *context, const struct packet *packet, struct flow_entry *entry,
+					const struct unlocked_read *read, struct rewrite *rewrite, __u32 mode,
+					const struct settings *settings)
 {
-	const struct settings *settings = settings_find();
-	struct packet packet;
-	const struct tcphdr *tcp;
+	const struct tcphdr *tcp = tcp_header(context, packet);
 	struct target_counters *counters;
-	struct unlocked_read read;
-	struct flow_entry *entry;
-	struct rewrite *rewrite;
 
-	if (!scratch || !settings || !parse_handshake(context, &packet, DIRECTION_REPLY, settings))
-		return SLOW_PATH;
-	entry = &scratch->entry;
-	rewrite = &scratch->rewrite;
-	if (!(may_be_for_source(settings, &packet.key) && read_record_by_port(&read, entry, &packet, settings)) &&
-	    !read_sole_record(&read, entry, &packet, DIRECTION_REPLY, settings))
-		return SLOW_PATH;
-	tcp = tcp_header(context, &packet);
-	if (!tcp || entry->flow.state != FLOW_SYN_SENT)
+	if (!tcp || entry->flow.state != FLOW_SYN_SENT ||
+	    mode_translates_source(&entry->flow) != (mode == MODE_FULL_NAT))
 		return SLOW_PATH;
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	counters = counters_of(entry->flow.target);
@@ -253,20 +253,53 @@ __noinline int forward_syn_ack(hook_context *context, struct scratch *scratch)
 	 * Reverse path check: the SYN-ACK must arrive on the interface of the target's cached next hop. If it arrives
 	 * on another interface, or the cached next hop is stale, leave the packet to the slow path.
 	 */
-	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
+	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet->interface)
 		return SLOW_PATH;
-	mode_rewrite(rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY,
-		     entry->flow.mode & MODE_FULL_NAT);
-	hop_resolve(context, &packet, rewrite, settings);
-	if (must_defer_to_tc(&packet, &rewrite->hop))
+	mode_rewrite(rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_REPLY, mode);
+	hop_resolve(context, packet, rewrite, settings);
+	if (must_defer_to_tc(packet, &rewrite->hop))
 		return SLOW_PATH;
-	client_hop_store(&entry->flow, read.word, (const union hop_words *)&rewrite->hop, settings);
+	client_hop_store(&entry->flow, read->word, (const union hop_words *)&rewrite->hop, settings);
 	entry_note_syn_ack(entry);
 	entry->flow.seen = jiffies();
-	if (!write_if_unchanged(&read, entry))
+	if (!write_if_unchanged(read, entry))
 		return SLOW_PATH;
-	return count_and_send(rewrite_packet(context, &packet, rewrite, &rewrite->hop, 0), &packet, &entry->flow,
+	return count_and_send(rewrite_packet(context, packet, rewrite, &rewrite->hop, 0), packet, &entry->flow,
 			      DIRECTION_REPLY, &rewrite->hop, counters);
+}
+
+__noinline int forward_full_nat_syn_ack(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct unlocked_read read;
+	struct packet packet;
+
+	if (!scratch || !settings || !parse_handshake(context, &packet, DIRECTION_REPLY, settings) ||
+	    !may_be_for_source(settings, &packet.key) ||
+	    !read_record_by_port(&read, &scratch->entry, &packet, settings))
+		return SLOW_PATH;
+	return send_syn_ack(context, &packet, &scratch->entry, &read, &scratch->rewrite, MODE_FULL_NAT, settings);
+}
+
+__noinline int forward_nat_syn_ack(hook_context *context, struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	struct unlocked_read read;
+	struct rewrite rewrite;
+	struct packet packet;
+
+	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_REPLY, settings) ||
+	    !read_sole_record(&read, entry, &packet, DIRECTION_REPLY, settings))
+		return SLOW_PATH;
+	return send_syn_ack(context, &packet, entry, &read, &rewrite, MODE_NAT, settings);
+}
+
+static __always_inline int forward_syn_ack(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	int verdict = settings && settings->port_sets ? forward_full_nat_syn_ack(context, scratch) : SLOW_PATH;
+
+	return verdict == SLOW_PATH ? forward_nat_syn_ack(context, &scratch->entry) : verdict;
 }
 
 __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
