@@ -3,6 +3,9 @@
 # Builds the Debian package: the node, a trimmed Java runtime, a class archive, and the files in packaging/. Sourced by weir. The build is
 # reproducible for the same commit and tools: all timestamps are those of the commit, and all lists are sorted.
 
+# shellcheck source=src/launcher/formats/deb.sh
+. "$(dirname "${BASH_SOURCE[0]}")/formats/deb.sh"
+
 PACKAGING_PACKAGES=(strip=binutils git=git)
 
 # The Java modules that the node uses. jdk.crypto.ec is for TLS, and jdk.zipfs for the dashboard's files.
@@ -26,13 +29,12 @@ run_package() {
 }
 
 package_now() {
-    local began=$SECONDS version architecture file
+    local began=$SECONDS version architecture
     local root=$TARGET/package
     SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(commit_time)}
     export SOURCE_DATE_EPOCH LC_ALL=C.UTF-8
     version=$(package_version)
     architecture=$(dpkg --print-architecture)
-    file=$TARGET/weir_${version}_$architecture.deb
     say "building the package"
     rm -rf "$root" "$TARGET"/weir_*.deb
     mkdir -p "$root/$HOME_OF_PACKAGE"
@@ -44,15 +46,16 @@ package_now() {
     [[ ${1:-} != --train ]] || update_archived_classes
     archive_classes "$root"
     warn_of_stale_classes
-    describe_package "$root" "$version" "$architecture"
+    chmod -R u=rwX,go=rX "$root" # the modes must not depend on the umask
     set_times "$root"
-    # xz would save a sixth of the bytes and take twice as long to unpack. lintian refuses zstd.
-    dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$file" >/dev/null
-    say "${file#"$ROOT/"}: $(mebibytes "$(stat -c %s "$file")"), installed $(mebibytes "$(du -sb "$root" | cut -f 1)")," \
+    build_deb "$root" "$version" "$architecture"
+    say "installed size: $(mebibytes "$(du -sb "$root" | cut -f 1)")," \
         "including $(mebibytes "$(du -sb "$root/$HOME_OF_PACKAGE/runtime" | cut -f 1)") for Java and" \
         "$(mebibytes "$(stat -c %s "$root/$HOME_OF_PACKAGE/weir.jsa")") for its class archive; $((SECONDS - began)) s"
     rm -rf "$root"
 }
+
+report_package() { say "${1#"$ROOT/"}: $(mebibytes "$(stat -c %s "$1")")"; }
 
 mebibytes() { echo "$((($1 + 524288) / 1048576)) MiB"; }
 
@@ -110,7 +113,6 @@ copy_support_files() {
     install -D -m 644 "$made/tables" "$root/$HOME_OF_PACKAGE/tables"
     cat "$ROOT/packaging/weir.bash" >>"$made/weir.bash"
     install -D -m 644 "$made/weir.bash" "$root/usr/share/bash-completion/completions/weir"
-    install -D -m 644 "$ROOT/packaging/debian/lintian-overrides" "$root/usr/share/lintian/overrides/weir"
     install -D -m 644 "$ROOT/packaging/weir.zsh" "$root/usr/share/zsh/vendor-completions/_weir"
     install -D -m 644 -t "$root/usr/share/weir/prometheus" "$ROOT/packaging/prometheus/weir.rules.yml"
     install -D -m 644 -t "$root/usr/share/weir/grafana" "$ROOT/packaging/grafana/weir.json"
@@ -162,29 +164,4 @@ packaged_class_path() {
     local path
     path=$(tail -n 1 "$1/$HOME_OF_PACKAGE/java.options")
     echo "${path//\/$JARS_OF_PACKAGE/$1/$JARS_OF_PACKAGE}"
-}
-
-describe_package() {
-    local root=$1 version=$2 architecture=$3 maintainer script control
-    maintainer=$(last_commit '%an <%ae>' || echo 'Weir <root@localhost>')
-    printf 'weir (%s) unstable; urgency=medium\n\n  * Changes: CHANGELOG.md of the source.\n\n -- %s  %s\n' "$version" "$maintainer" \
-        "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$root/usr/share/doc/weir/changelog.gz"
-    install -d -m 755 "$root/DEBIAN"
-    for script in preinst postinst prerm postrm; do
-        install -m 755 "$ROOT/packaging/debian/$script" "$root/DEBIAN/"
-    done
-    install -m 644 "$ROOT/packaging/debian/conffiles" "$root/DEBIAN/"
-    control=$(<"$ROOT/packaging/debian/control")
-    control=${control/@VERSION@/"$version"}
-    control=${control/@ARCHITECTURE@/"$architecture"}
-    control=${control/@MAINTAINER@/"$maintainer"}
-    echo "${control/@SIZE@/"$(installed_size "$root")"}" >"$root/DEBIAN/control"
-    (cd "$root" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | sort -z | xargs -0 md5sum) >"$root/DEBIAN/md5sums"
-    chmod -R u=rwX,go=rX "$root" # the modes must not depend on the umask
-}
-
-# Prints the installed size in KiB by Debian's rule, which does not depend on the file system: a directory counts as 1 KiB.
-installed_size() {
-    find "$1" -path "$1/DEBIAN" -prune -o -printf '%y %s\n' |
-        awk '{ size += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print size }'
 }

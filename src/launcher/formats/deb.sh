@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# Builds the Debian package from the installation tree. Sourced by package.sh.
+
+# Arguments: the installation tree, which stays unchanged, the version and the architecture.
+build_deb() {
+    local root=$TARGET/package-deb file=$TARGET/weir_$2_$3.deb
+    rm -rf "$root"
+    cp -a "$1" "$root"
+    install -D -m 644 "$ROOT/packaging/debian/lintian-overrides" "$root/usr/share/lintian/overrides/weir"
+    describe_package "$root" "$2" "$3"
+    set_times "$root"
+    # xz would save a sixth of the bytes and take twice as long to unpack. lintian refuses zstd.
+    dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$file" >/dev/null
+    rm -rf "$root"
+    report_package "$file"
+}
+
+describe_package() {
+    local root=$1 version=$2 architecture=$3 maintainer script control
+    maintainer=$(last_commit '%an <%ae>' || echo 'Weir <root@localhost>')
+    printf 'weir (%s) unstable; urgency=medium\n\n  * Changes: CHANGELOG.md of the source.\n\n -- %s  %s\n' "$version" "$maintainer" \
+        "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$root/usr/share/doc/weir/changelog.gz"
+    install -d -m 755 "$root/DEBIAN"
+    for script in preinst postinst prerm postrm; do
+        install -m 755 "$ROOT/packaging/debian/$script" "$root/DEBIAN/"
+    done
+    install -m 644 "$ROOT/packaging/debian/conffiles" "$root/DEBIAN/"
+    control=$(<"$ROOT/packaging/debian/control")
+    control=${control/@VERSION@/"$version"}
+    control=${control/@ARCHITECTURE@/"$architecture"}
+    control=${control/@MAINTAINER@/"$maintainer"}
+    echo "${control/@SIZE@/"$(installed_size "$root")"}" >"$root/DEBIAN/control"
+    (cd "$root" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | sort -z | xargs -0 md5sum) >"$root/DEBIAN/md5sums"
+    chmod -R u=rwX,go=rX "$root" # the modes must not depend on the umask
+}
+
+# Prints the installed size in KiB by Debian's rule, which does not depend on the file system: a directory counts as 1 KiB.
+installed_size() {
+    find "$1" -path "$1/DEBIAN" -prune -o -printf '%y %s\n' |
+        awk '{ size += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print size }'
+}
