@@ -1,11 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Builds the Debian package: the node, a trimmed Java runtime, a class archive, and the files in packaging/. Sourced by weir. The build is
+# Builds the packages: one installation tree for each architecture, and each format from that tree. Sourced by weir. The build is
 # reproducible for the same commit and tools: all timestamps are those of the commit, and all lists are sorted.
+#
+# A file in formats/ defines build_FORMAT TREE VERSION ARCHITECTURE. That function installs its own tools, leaves the tree unchanged, and
+# writes one file to target/.
 
-# shellcheck source=src/launcher/formats/deb.sh
-. "$(dirname "${BASH_SOURCE[0]}")/formats/deb.sh"
+for format_script in "$(dirname "${BASH_SOURCE[0]}")"/formats/*.sh; do
+    # shellcheck source=/dev/null # the linter checks each of these files by itself
+    . "$format_script"
+done
 
+PACKAGE_FORMATS=(deb rpm tarball image)
+PACKAGE_ARCHITECTURES=(amd64 arm64)
 PACKAGING_PACKAGES=(strip=binutils git=git)
 
 # The Java modules that the node uses. jdk.crypto.ec is for TLS, and jdk.zipfs for the dashboard's files.
@@ -19,40 +26,90 @@ JARS_OF_PACKAGE=usr/share/weir/lib
 ARCHIVED_CLASSES=packaging/archive.classes
 
 run_package() {
-    [[ -z $* || $* == --train ]] || die "package: unknown argument '$*': the only option is --train"
+    local formats=("${PACKAGE_FORMATS[@]}") architectures=("$(host_architecture)") train=''
+    while (($#)); do
+        case $1 in
+            --format=* | --arch=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
+            --format) parse_choices formats "$1" "${2:-}" "${PACKAGE_FORMATS[@]}" && shift ;;
+            --arch) parse_choices architectures "$1" "${2:-}" "${PACKAGE_ARCHITECTURES[@]}" && shift ;;
+            --train) train=true ;;
+            *) die "package: unknown argument '$1': the options are --format, --arch and --train" ;;
+        esac
+        shift
+    done
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${PACKAGING_PACKAGES[@]}"
     find_java
     mount_bpffs
-    [[ $* != --train ]] || can_run_node || die "package: --train runs a node, which needs root and a mounted BPF file system"
+    [[ -z $train ]] || can_run_node || die "package: --train runs a node, which needs root and a mounted BPF file system"
     build_program
-    with_build_lock package_now "$@"
+    with_build_lock package_now
 }
 
+# Splits an option's comma-separated value into an array. Arguments: the array's name, the option, its value, and the valid choices.
+parse_choices() {
+    local -n chosen=$1
+    local option=$2 value=$3 choice
+    shift 3
+    IFS=, read -ra chosen <<<"$value,"
+    for choice in "${chosen[@]}"; do
+        [[ $choice != *' '* && " $* " == *" $choice "* ]] ||
+            die "package: unknown value '$choice' for $option: use one or more of $(IFS=,; echo "$*")"
+    done
+}
+
+host_architecture() { uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/'; }
+
+# Uses the options that run_package has parsed.
 package_now() {
-    local began=$SECONDS version architecture
-    local root=$TARGET/package
+    local began=$SECONDS version architecture format tree
     SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(commit_time)}
     export SOURCE_DATE_EPOCH LC_ALL=C.UTF-8
     version=$(package_version)
-    architecture=$(dpkg --print-architecture)
-    say "building the package"
-    rm -rf "$root" "$TARGET"/weir_*.deb
-    mkdir -p "$root/$HOME_OF_PACKAGE"
-    link_runtime "$root/$HOME_OF_PACKAGE/runtime"
-    copy_program "$root" "$version"
-    copy_support_files "$root" "$version"
-    set_times "$root"
-    train_package "$root"
-    [[ ${1:-} != --train ]] || update_archived_classes
-    archive_classes "$root"
-    warn_of_stale_classes
-    chmod -R u=rwX,go=rX "$root" # the modes must not depend on the umask
-    set_times "$root"
-    build_deb "$root" "$version" "$architecture"
-    say "installed size: $(mebibytes "$(du -sb "$root" | cut -f 1)")," \
-        "including $(mebibytes "$(du -sb "$root/$HOME_OF_PACKAGE/runtime" | cut -f 1)") for Java and" \
-        "$(mebibytes "$(stat -c %s "$root/$HOME_OF_PACKAGE/weir.jsa")") for its class archive; $((SECONDS - began)) s"
-    rm -rf "$root"
+    for architecture in "${architectures[@]}"; do
+        [[ $architecture == "$(host_architecture)" ]] || die "package: cannot build for $architecture on this host"
+        tree=$TARGET/tree/$architecture
+        build_tree "$tree" "$version"
+        for format in "${formats[@]}"; do
+            [[ $format != deb ]] || rm -f "$TARGET"/weir_*_"$architecture.deb" # scripts find the package by a wildcard
+            "build_$format" "$tree" "$version" "$architecture"
+        done
+    done
+    say "packaging took $((SECONDS - began)) s"
+}
+
+# The runtime, the jars and the class archive take nearly all the time, so they are kept in TREE.program until one of their inputs changes.
+build_tree() {
+    local tree=$1 program=$1.program inputs
+    inputs=$(program_checksum "$2")
+    if [[ -n $train || $inputs != "$(cat "$program.inputs" 2>/dev/null)" ]]; then
+        say "building the installation tree"
+        rm -rf "$program" "$program.inputs"
+        mkdir -p "$program/$HOME_OF_PACKAGE"
+        link_runtime "$program/$HOME_OF_PACKAGE/runtime"
+        copy_program "$program" "$2"
+        set_times "$program"
+        train_package "$program"
+        [[ -z $train ]] || update_archived_classes
+        archive_classes "$program"
+        warn_of_stale_classes
+        program_checksum "$2" >"$program.inputs"
+    fi
+    rm -rf "$tree"
+    cp -a "$program" "$tree"
+    copy_support_files "$tree" "$2"
+    chmod -R u=rwX,go=rX "$tree" # the modes must not depend on the umask
+    set_times "$tree"
+    say "installed size: $(mebibytes "$(du -sb "$tree" | cut -f 1)")," \
+        "including $(mebibytes "$(du -sb "$tree/$HOME_OF_PACKAGE/runtime" | cut -f 1)") for Java and" \
+        "$(mebibytes "$(stat -c %s "$tree/$HOME_OF_PACKAGE/weir.jsa")") for its class archive"
+}
+
+program_checksum() {
+    {
+        echo "$1 $SOURCE_DATE_EPOCH ${JVM_OPTIONS[*]}"
+        find "$TARGET"/{classes,lib,classpath.runtime} "$ROOT"/src/launcher/*.sh "$ROOT/$ARCHIVED_CLASSES" "$JAVA_HOME/release" \
+            -type f -exec sha256sum {} + | sort
+    } | sha256sum
 }
 
 report_package() { say "${1#"$ROOT/"}: $(mebibytes "$(stat -c %s "$1")")"; }
@@ -96,33 +153,33 @@ copy_program() {
     (IFS=:; jars=("${jars[@]/#*\///$JARS_OF_PACKAGE/}")
      printf '%s\n' "${JVM_OPTIONS[@]}" "-XX:SharedArchiveFile=/$HOME_OF_PACKAGE/weir.jsa" -Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off,os+container=off:stderr' \
          "-Dweir.package.version=$2" -cp "/$JARS_OF_PACKAGE/weir.jar:${jars[*]}") >"$home/java.options"
-    install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$home/"
 }
 
 copy_support_files() {
-    local root=$1 made=$TARGET/package-files page
+    local tree=$1 made=$TARGET/package-files page
     rm -rf "$made"
     "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED "-Dweir.package.version=$2" -cp "$(runtime_class_path)" \
         io.weir.cli.local.PackageFiles "$made" "$ROOT/packaging/weir.edn"
-    install -D -m 755 "$ROOT/packaging/weir" "$root/usr/bin/weir"
-    install -D -m 755 "$ROOT/cluster-config/weir-ready" "$root/usr/bin/weir-ready"
-    install -D -m 755 "$ROOT/cluster-config/weir-vips" "$root/usr/lib/weir/weir-vips"
-    install -D -m 644 "$ROOT/packaging/systemd/weir.service" "$root/usr/lib/systemd/system/weir.service"
-    install -D -m 644 "$ROOT/packaging/systemd/weir.sysusers" "$root/usr/lib/sysusers.d/weir.conf"
-    install -D -m 644 "$made/weir.edn" "$root/etc/weir/weir.edn"
-    install -D -m 644 "$made/tables" "$root/$HOME_OF_PACKAGE/tables"
+    install -D -m 755 "$ROOT/packaging/weir" "$tree/usr/bin/weir"
+    install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$tree/$HOME_OF_PACKAGE/"
+    install -D -m 755 "$ROOT/cluster-config/weir-ready" "$tree/usr/bin/weir-ready"
+    install -D -m 755 "$ROOT/cluster-config/weir-vips" "$tree/usr/lib/weir/weir-vips"
+    install -D -m 644 "$ROOT/packaging/systemd/weir.service" "$tree/usr/lib/systemd/system/weir.service"
+    install -D -m 644 "$ROOT/packaging/systemd/weir.sysusers" "$tree/usr/lib/sysusers.d/weir.conf"
+    install -D -m 644 "$made/weir.edn" "$tree/etc/weir/weir.edn"
+    install -D -m 644 "$made/tables" "$tree/$HOME_OF_PACKAGE/tables"
     cat "$ROOT/packaging/weir.bash" >>"$made/weir.bash"
-    install -D -m 644 "$made/weir.bash" "$root/usr/share/bash-completion/completions/weir"
-    install -D -m 644 "$ROOT/packaging/weir.zsh" "$root/usr/share/zsh/vendor-completions/_weir"
-    install -D -m 644 -t "$root/usr/share/weir/prometheus" "$ROOT/packaging/prometheus/weir.rules.yml"
-    install -D -m 644 -t "$root/usr/share/weir/grafana" "$ROOT/packaging/grafana/weir.json"
-    install -D -m 644 -t "$root/usr/share/doc/weir/examples" "$ROOT"/cluster-config/*.{edn,conf}
-    install -D -m 644 -t "$root/usr/share/doc/weir" "$ROOT/packaging/debian/copyright" "$ROOT"/{README,CONTRIBUTING,SECURITY}.md
-    install -D -m 644 -t "$root/usr/share/doc/weir/docs" "$ROOT"/docs/*
+    install -D -m 644 "$made/weir.bash" "$tree/usr/share/bash-completion/completions/weir"
+    install -D -m 644 "$ROOT/packaging/weir.zsh" "$tree/usr/share/zsh/vendor-completions/_weir"
+    install -D -m 644 -t "$tree/usr/share/weir/prometheus" "$ROOT/packaging/prometheus/weir.rules.yml"
+    install -D -m 644 -t "$tree/usr/share/weir/grafana" "$ROOT/packaging/grafana/weir.json"
+    install -D -m 644 -t "$tree/usr/share/doc/weir/examples" "$ROOT"/cluster-config/*.{edn,conf}
+    install -D -m 644 -t "$tree/usr/share/doc/weir" "$ROOT/packaging/debian/copyright" "$ROOT"/{README,CONTRIBUTING,SECURITY}.md
+    install -D -m 644 -t "$tree/usr/share/doc/weir/docs" "$ROOT"/docs/*
     for page in "$made"/*.[58]; do
-        install -D -m 644 "$page" "$root/usr/share/man/man${page##*.}/${page##*/}"
+        install -D -m 644 "$page" "$tree/usr/share/man/man${page##*.}/${page##*/}"
     done
-    gzip -9n "$root"/usr/share/man/man[58]/*
+    gzip -9n "$tree"/usr/share/man/man[58]/*
 }
 
 # Creates the class archive with the package's own Java runtime. The JVM validates the archive against the sizes and timestamps of the jars,

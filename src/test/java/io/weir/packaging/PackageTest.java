@@ -33,7 +33,7 @@ class PackageTest {
         // Prepare the Debian root file system and build the package in parallel. Each of them uses only one CPU.
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
             Future<String> debian = beside.submit(() -> run("bash", "-ec", DEBIAN));
-            assertThat(run("./weir", "package")).contains("MiB");
+            assertThat(run("./weir", "package", "--format", "deb")).contains("MiB");
             debian.get();
         }
         File[] packages = new File("target").listFiles((_, name) -> name.matches("weir_.*\\.deb"));
