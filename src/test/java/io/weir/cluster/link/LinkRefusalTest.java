@@ -13,7 +13,7 @@ class LinkRefusalTest {
     @ParameterizedTest
     @EnumSource(LinkRefusal.class)
     void the_manual_explains_each_reason_for_refusing_a_cluster_connection(LinkRefusal refusal) throws IOException {
-        String page = Files.readString(Path.of("docs/cluster.md"));
+        String page = Files.readString(Path.of("docs/high-availability.md"));
         assertThat(page.substring(page.indexOf("## Refused connections")))
                 .containsPattern("(?m)^\\|[^|]*`" + refusal.label() + "`[^|]*\\|");
     }
