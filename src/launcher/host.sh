@@ -12,7 +12,7 @@ TEST_PACKAGES=(
     ethtool=ethtool nft=nftables curl=curl bpftool=bpftool pgrep=procps ping=iputils-ping iputils-arping tc=iproute2 dnsmasq=dnsmasq-base promtool=prometheus
     openssl=openssl keepalived=keepalived bird=bird2 conntrackd=conntrackd conntrack=conntrack tshark=tshark
     chromium=chromium chromedriver=chromium-driver debootstrap=debootstrap systemd-nspawn=systemd-container zsh=zsh
-    qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod xz=xz-utils)
+    qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod xz=xz-utils rpmbuild=rpm)
 SLOW_TEST_PACKAGES=(postgresql redis-server=redis-server mariadbd=mariadb-server exim4=exim4-daemon-light dig=bind9-dnsutils libnginx-mod-stream)
 BENCH_PACKAGES=(libssl-dev libnginx-mod-stream)
 FORMAT_PACKAGES=(clang-format)

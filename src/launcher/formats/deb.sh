@@ -2,6 +2,9 @@
 # shellcheck shell=bash
 # Builds the Debian package from the installation tree. Sourced by package.sh.
 
+# shellcheck source=src/launcher/installers.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../installers.sh"
+
 # Arguments: the installation tree, which stays unchanged, the version and the architecture.
 build_deb() {
     local root=$TARGET/package-deb file=$TARGET/weir_$2_$3.deb
@@ -18,12 +21,13 @@ build_deb() {
 
 describe_package() {
     local root=$1 version=$2 architecture=$3 maintainer script control
-    maintainer=$(last_commit '%an <%ae>' || echo 'Weir <root@localhost>')
+    maintainer=$(package_maintainer)
     printf 'weir (%s) unstable; urgency=medium\n\n  * Changes: CHANGELOG.md of the source.\n\n -- %s  %s\n' "$version" "$maintainer" \
         "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$root/usr/share/doc/weir/changelog.gz"
     install -d -m 755 "$root/DEBIAN"
     for script in preinst postinst prerm postrm; do
-        install -m 755 "$ROOT/packaging/debian/$script" "$root/DEBIAN/"
+        with_lifecycle "$ROOT/packaging/debian/$script" >"$root/DEBIAN/$script"
+        chmod 755 "$root/DEBIAN/$script"
     done
     install -m 644 "$ROOT/packaging/debian/conffiles" "$root/DEBIAN/"
     control=$(<"$ROOT/packaging/debian/control")

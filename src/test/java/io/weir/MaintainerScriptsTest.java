@@ -60,6 +60,7 @@ class MaintainerScriptsTest {
         Path file = Files.writeString(
                 host.resolve(script),
                 Files.readString(Path.of("packaging/debian", script))
+                        .replace(". packaging/lifecycle.sh", Files.readString(Path.of("packaging/lifecycle.sh")))
                         .replaceAll("(?<![\\w.])/(run|sys|etc|var|usr)/", host + "/$1/"));
         ProcessBuilder builder = new ProcessBuilder("sh", file.toString());
         builder.command().addAll(List.of(arguments));
@@ -183,6 +184,18 @@ class MaintainerScriptsTest {
         command("weir", NOTE + "[ $# = 3 ] || exit 2\n");
         assertThat(run("prerm", Map.of("STATE", "inactive"), "remove")).isZero();
         assertThat(Files.readAllLines(calls)).last().asString().startsWith("weir detach --pin-path ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1", "false, 0"})
+    void the_package_refuses_to_overwrite_an_installation_from_a_tarball(boolean hasTarball, int status)
+            throws Exception {
+        if (hasTarball) {
+            Files.createFile(host.resolve("usr/lib/weir/tarball-files"));
+        }
+        assertThat(run("preinst", Map.of(), "install")).isEqualTo(status);
+        assertThat(Files.readString(host.resolve("output")).contains("install.sh --remove"))
+                .isEqualTo(hasTarball);
     }
 
     @Test

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# Functions that the .deb, the .rpm and the tarball share. Sourced by their scripts in formats/.
+
+# Prints an installation script, with packaging/lifecycle.sh in place of each line that sources it. The optional second argument is a sed
+# script for the inserted text.
+with_lifecycle() {
+    local line
+    while IFS= read -r line; do
+        if [[ $line == '. packaging/lifecycle.sh' ]]; then
+            sed "${2:-}" "$ROOT/packaging/lifecycle.sh"
+        else
+            printf '%s\n' "$line"
+        fi
+    done <"$1"
+}
+
+package_maintainer() { last_commit '%an <%ae>' || echo 'Weir <root@localhost>'; }
+
+# Prints the name that rpm and uname use for amd64 or arm64.
+processor_name() {
+    case $1 in
+        amd64) echo x86_64 ;;
+        arm64) echo aarch64 ;;
+        *) die "package: unknown architecture '$1': use amd64 or arm64" ;;
+    esac
+}
