@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.weir</groupId>
   <artifactId>weir</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <name>Weir</name>
   <description>A layer-4 load balancer appliance for Linux</description>
 

@@ -8,7 +8,7 @@ import picocli.CommandLine.IVersionProvider;
 
 public final class Version implements IVersionProvider {
 
-    /** Returns the version, such as {@code 0.1.0}. Debian packages of development builds append the commit time. */
+    /** Returns the version, such as {@code 1.0.0}. Debian packages of development builds append the commit time. */
     public static String text() {
         return Optional.ofNullable(System.getProperty("weir.package.version")).orElseGet(Version::built);
     }

@@ -21,8 +21,8 @@ class ViewReaderTest {
     @Test
     void missing_fields_are_read_as_empty_values() throws IOException {
         StatusRoutes.StatusView status =
-                ViewReader.read(json("{\"version\": \"0.1.0\", \"last-error\": null}"), StatusRoutes.StatusView.class);
-        assertThat(status.version()).isEqualTo("0.1.0");
+                ViewReader.read(json("{\"version\": \"1.0.0\", \"last-error\": null}"), StatusRoutes.StatusView.class);
+        assertThat(status.version()).isEqualTo("1.0.0");
         assertThat(status.host()).isEmpty();
         assertThat(status.lastError()).isEmpty();
         assertThat(status.outages()).isEmpty();
