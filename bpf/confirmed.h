@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has completed. */
+/*
+ * The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has completed.
+ *
+ * A target that is unhealthy, drained or removed, or whose circuit is open, gets no new connection, even if a record of
+ * the client's port still names it. The new connection gets a second record, which replaces the first after its
+ * handshake. UDP flows move to another target within a second, but leave a drained target only when the drain ends.
+ */
 #ifndef WEIR_CONFIRMED_H
 #define WEIR_CONFIRMED_H
 

@@ -6,6 +6,9 @@
  * A client may still have an old flow from before :per-datagram was enabled. With full NAT or direct server return, the
  * old flow gets no more packets and times out. With plain NAT, the target's replies still match the old flow and would
  * keep it alive, so the slow path must end it.
+ *
+ * A rate limit, :hash-seed, :hairpin or :cross-family turns this path off. Only the ports that are marked in
+ * settings.datagram_ports try it.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H

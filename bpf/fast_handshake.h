@@ -6,6 +6,8 @@
  * The fast path is not used if a rate limit or :hash-seed is set. Nor is it used if the flow table has another record
  * for the client's address and port. A function that returns SLOW_PATH has had no side effects, so balance() can
  * process the packet from the start.
+ *
+ * SNI routes, the PROXY protocol and :cross-family also need the slow path. With :hairpin, only the SYN does.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H

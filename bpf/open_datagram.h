@@ -5,6 +5,8 @@
  * The NAT modes must translate the replies, so they keep one flow record for each pair of client socket and target.
  * These records stay in the state FLOW_PER_DATAGRAM. They can always be evicted, do not count as connections, and are
  * not replicated to peers. Direct server return needs no flow record.
+ *
+ * The hash that selects such a record's bucket includes the target. The record ends at the UDP timeout.
  */
 #ifndef WEIR_OPEN_DATAGRAM_H
 #define WEIR_OPEN_DATAGRAM_H

@@ -3,6 +3,10 @@
  * Expires flows with a BPF timer, so that expiry continues while the daemon is not running. The timer scans the flow
  * table in memory order. Each run covers only a few buckets (a "slice"), because a whole scan would block a CPU for too
  * long.
+ *
+ * An idle flow continues with its next packet for as long as its record exists: 2 h 4 min for TCP (RFC 5382), and 2 min
+ * for UDP (RFC 4787). retention_of() has the exceptions. The timer also ends idle connections for :on-idle :reset. The
+ * daemon sends their endpoint probes; without the daemon, both ends are reset at the connection's next packet.
  */
 #include <asm-generic/errno-base.h>
 #include <linux/pkt_cls.h>

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Counts connections and traffic for each target, and for each pair of proxy and target. */
+/*
+ * Counts connections and traffic for each target, and for each pair of proxy and target.
+ *
+ * If more than two proxies share a target, each packet of the additional proxies costs a hash map lookup, about 20 ns.
+ */
 #ifndef WEIR_FLOW_COUNTS_H
 #define WEIR_FLOW_COUNTS_H
 

@@ -14,6 +14,10 @@
  *
  * Second, the SYN-ACK of a new direct connection may match a flow that is left over from a connection to the VIP. Weir
  * must then forward the SYN-ACK without translating it.
+ *
+ * Weir misses a direct connection if the client's packets bypass this host, or if the connection has been idle since
+ * before Weir started. A connection to the VIP from the same port can then reset it. The map keeps only the most
+ * recently used direct connections. Only TCP is tracked: UDP replies cannot be told apart.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H

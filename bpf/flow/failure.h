@@ -2,6 +2,9 @@
 /*
  * Counts failed connections, and reports a limited number of them per second to user space. Beyond that limit a failure
  * costs only two lookups, so floods stay cheap.
+ *
+ * A connection counts as failed when it is refused, or when its half-open record expires. Each kind of failure has its
+ * own limit.
  */
 #ifndef WEIR_FLOW_FAILURE_H
 #define WEIR_FLOW_FAILURE_H

@@ -17,6 +17,8 @@
  * - The state and flags of a confirmed flow change by compare-and-swap; see flow_change().
  * - Any CPU may write the other fields of a confirmed flow. Each is a single word, and concurrent writers agree on its
  *   value.
+ *
+ * The hash is keyed with a secret. A record stays in place when its flow is confirmed or taken over from a peer.
  */
 #ifndef WEIR_FLOW_TABLE_H
 #define WEIR_FLOW_TABLE_H

@@ -4,6 +4,12 @@
  * host, so it needs no route to the client through this host. Connection tracking works as in plain NAT (nat.h).
  *
  * Full NAT can also translate between IPv4 clients and IPv6 targets, or the reverse (MODE_CROSS_FAMILY).
+ *
+ * The Java class engine/plan/GroupPlan builds one lookup table for each address family of clients. With :cross-family,
+ * the table of a family without targets is filled with the targets of the other family.
+ * Full NAT flows are replicated in frames of version 4, and cross-family flows in frames of version 7. A peer gets them
+ * only if it announces support; see the Java classes flow/FlowKind, flow/ChangesWriter and cluster/link/Identity. Nodes
+ * divide the source ports among themselves in node/peers/ClusterService.
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H

@@ -6,6 +6,8 @@
  * client's TCP segments wait in the same way until the target has acknowledged the PROXY header; see proxy/handshake.h.
  *
  * The original interface and the arrival time are stored in the packet's control buffer (skb->cb).
+ *
+ * The Java class dataplane/attach/PacketDelayLoop creates the veth pair.
  */
 #ifndef WEIR_OUTPUT_FRAGMENT_QUEUE_H
 #define WEIR_OUTPUT_FRAGMENT_QUEUE_H

@@ -2,6 +2,9 @@
 /*
  * Handles packets from a target while SNI routing is still connecting to that target; see bind.h. In all of these
  * functions, scratch->entry holds a copy of the packet's half-open flow.
+ *
+ * When the target's SYN-ACK arrives, the buffered bytes are injected at ingress as packets from the client. So SNI
+ * routing adds one round trip to the target to each TLS handshake.
  */
 #ifndef WEIR_SNI_BIND_TARGET_H
 #define WEIR_SNI_BIND_TARGET_H

@@ -22,11 +22,15 @@ final class ManualTest {
     private static final Pattern LINK = Pattern.compile("]\\(([^)#\\s]*)(?:#([^)\\s]+))?\\)");
     private static final Pattern CLASS = Pattern.compile("`((?:[a-z]+/)+[A-Z]\\w+)`");
     private static final Pattern HEADER = Pattern.compile("`(?:bpf/)?([\\w/]+\\.(?:h|bpf\\.c))`");
+    private static final Pattern C_COMMENT = Pattern.compile("(?s)/\\*.*?\\*/");
+    private static final Pattern FILE_IN_COMMENT =
+            Pattern.compile("\\b(?:[\\w/]+\\.(?:h|bpf\\.c)|(?:[a-z]+/)+[A-Z][a-z]\\w+)\\b");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
     private static Stream<Path> pages() throws IOException {
         return Stream.concat(
-                Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md").map(Path::of),
+                Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "bpf/README.md")
+                        .map(Path::of),
                 Files.list(Path.of("docs")).filter(file -> file.toString().endsWith(".md")));
     }
 
@@ -51,7 +55,7 @@ final class ManualTest {
 
     @Test
     void all_files_mentioned_in_the_architecture_page_exist() throws IOException {
-        String architecture = text(Path.of("docs/architecture.md")) + text(Path.of("docs/data-path.md"));
+        String architecture = text(Path.of("docs/architecture.md")) + text(Path.of("bpf/README.md"));
         List<Path> files = Stream.concat(
                         CLASS.matcher(architecture)
                                 .results()
@@ -61,6 +65,26 @@ final class ManualTest {
         assertThat(files)
                 .hasSizeGreaterThan(30)
                 .allSatisfy(file -> assertThat(file).isRegularFile());
+    }
+
+    /** A comment may omit the folders of a C file, and omits the extension of a Java class. */
+    @Test
+    void all_files_mentioned_in_comments_of_the_data_path_exist() throws IOException {
+        try (Stream<Path> walk = Stream.concat(Files.walk(Path.of("bpf")), Files.walk(Path.of("src/main/java")))) {
+            List<Path> files = walk.toList();
+            assertThat(files.stream()
+                            .filter(file -> file.toString().matches(".*\\.[ch]"))
+                            .flatMap(file -> C_COMMENT.matcher(text(file)).results())
+                            .flatMap(comment ->
+                                    FILE_IN_COMMENT.matcher(comment.group()).results())
+                            .map(found -> found.group())
+                            .filter(name -> !name.matches("linux/\\w+\\.h")) // the kernel's headers
+                            .distinct())
+                    .hasSizeGreaterThan(30)
+                    .filteredOn(name ->
+                            files.stream().noneMatch(file -> file.endsWith(name) || file.endsWith(name + ".java")))
+                    .isEmpty();
+        }
     }
 
     /** This line limit applies to the step-by-step guides. Scripts in {@code src/test/machines} run their commands. */
