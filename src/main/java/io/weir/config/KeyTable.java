@@ -70,7 +70,7 @@ public final class KeyTable {
         String otherwise = key.isRequired() ? "required" : key.otherwise();
         String text = key.fallback()
                 .map(value -> key.kind() instanceof Structure
-                        ? "as there"
+                        ? "see its table"
                         : code(key.kind().write(value)))
                 .orElse(otherwise);
         String range = key.kind().schema().get("enum") instanceof List<?> words

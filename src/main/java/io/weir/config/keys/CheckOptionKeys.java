@@ -60,7 +60,8 @@ final class CheckOptionKeys {
         Step single = step(keys.part(options -> options.steps().size() == 1
                 ? options.steps().getFirst()
                 : new Step(Optional.empty(), Optional.empty())));
-        Optional<List<Step>> steps = keys.key("steps", "a dialogue: `[{:expect \"220\"} {:send \"QUIT\\r\\n\"}]`")
+        Optional<List<Step>> steps = keys.key(
+                        "steps", "send/expect sequence, such as `[{:expect \"220\"} {:send \"QUIT\\r\\n\"}]`")
                 .maybe(STEPS, "none", options -> Optional.of(options.steps()).filter(all -> all.size() > 1));
         boolean hasSingle = keys.has("send") || keys.has("expect");
         if (hasSingle && keys.has("steps")) {
@@ -68,24 +69,22 @@ final class CheckOptionKeys {
         }
         CheckOptions options = new CheckOptions(
                 hasSingle ? List.of(over(single, base)) : steps.orElse(base.steps()),
-                keys.key("method", "of the HTTP request")
+                keys.key("method", "HTTP request method")
                         .maybe(METHOD, "`\"GET\"`", CheckOptions::method)
                         .or(base::method),
-                keys.key("headers", "headers of the HTTP request, as a map")
+                keys.key("headers", "map of HTTP request headers")
                         .maybe(HEADERS, "none", all -> CommonKinds.some(all.headers()))
                         .orElse(base.headers()),
-                keys.key("query", "a name that the DNS server must resolve without error")
+                keys.key("query", "name that the DNS server must resolve")
                         .maybe(QUERY, "any answer passes", CheckOptions::query)
                         .or(base::query),
-                keys.key(
-                                "user",
-                                "the user name with which the check logs in to MySQL or PostgreSQL, without a password")
+                keys.key("user", "MySQL or PostgreSQL user that logs in without a password")
                         .maybe(USER, "no login is needed", CheckOptions::user)
                         .or(base::user),
-                keys.key("role", "the role that a database must have: `:primary` or `:replica`")
-                        .maybe(Kind.oneOf(Role.class), "either", CheckOptions::role)
+                keys.key("role", "required database role")
+                        .maybe(Kind.oneOf(Role.class), "any", CheckOptions::role)
                         .or(base::role),
-                keys.key("command", "the name of a program under `:commands`, for `:type :command`")
+                keys.key("command", "name of the `:commands` entry that `:type :command` runs")
                         .maybe(CommonKinds.NAME, "none", CheckOptions::command)
                         .or(base::command));
         refuseKeysOfOtherTypes(keys, type, options);
@@ -132,10 +131,10 @@ final class CheckOptionKeys {
 
     private static Step step(Keys<Step> keys) {
         return new Step(
-                keys.key("send", "a string, or `{:hex \"…\"}`").maybe(SEND, "nothing", Step::send),
+                keys.key("send", "data to send: a string or `{:hex \"…\"}`").maybe(SEND, "nothing", Step::send),
                 keys.key(
                                 "expect",
-                                "what the response or the HTTP body must contain: a string, `{:hex \"…\"}` or `{:regex \"…\"}`")
+                                "what the response or HTTP body must contain: a string, `{:hex \"…\"}` or `{:regex \"…\"}`")
                         .maybe(EXPECT, "nothing", Step::expect));
     }
 

@@ -27,12 +27,11 @@ public final class ClusterKeys {
     private static Optional<Cluster> read(Keys<Cluster> keys) {
         Keys<Cluster> atStart = keys.restart(Restart.YES);
         String seed = "a seed is host:port, [v6]:port for IPv6";
-        boolean enabled = atStart.key("enabled", "join peers").optional(Kind.flag(), Cluster::enabled);
-        Optional<String> id = atStart.key("node-id", "the node's name, 1–64 of `[A-Za-z0-9._-]`")
+        boolean enabled = atStart.key("enabled", "join a cluster").optional(Kind.flag(), Cluster::enabled);
+        Optional<String> id = atStart.key("node-id", "node name, 1–64 characters of `[A-Za-z0-9._-]`")
                 .optional(nodeId(), Cluster::nodeId);
         Optional<IpAddress> bind = atStart.key(
-                        "bind-address",
-                        "address for connections to and from peers; `0.0.0.0` is IPv4 only. `:auto`: this host's own seed address, else its source address for the first seed")
+                        "bind-address", "local address for cluster traffic; `0.0.0.0` is IPv4 only")
                 .optional(
                         Kind.orAuto(Kind.address()),
                         cluster -> Optional.of(cluster.bindAddress()).filter(_ -> !cluster.findsBindAddress()));
@@ -40,16 +39,14 @@ public final class ClusterKeys {
                         enabled,
                         id,
                         Cluster.DEFAULT.bindAddress(),
-                        atStart.key("bind-port", "TCP port for all traffic between nodes")
+                        atStart.key("bind-port", "TCP port for cluster traffic")
                                 .optional(Kind.port(), Cluster::bindPort),
                         atStart.key("advertise-address", "address that peers connect to")
                                 .maybe(
                                         Kind.hostAddress("peers connect to the address of this one"),
                                         "the bind address",
                                         Cluster::advertiseAddress),
-                        keys.key(
-                                        "seeds",
-                                        "`[\"host:port\" …]`: peers to contact at startup, and to retry while they are missing")
+                        keys.key("seeds", "peers to contact when joining: `[\"host:port\" …]`")
                                 .optional(
                                         Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed),
                                         Cluster::seeds),
@@ -58,11 +55,9 @@ public final class ClusterKeys {
                         sync(keys.part(Cluster::sync)),
                         // Turning encryption on or off needs a restart, as a live change would split the cluster.
                         keys.restart(Restart.OF_FIRST_AND_LAST)
-                                .key("keyring-file", "file of the keys that encrypt the traffic")
+                                .key("keyring-file", "file with the keys that encrypt cluster traffic")
                                 .maybe(Kind.path(), "none", Cluster::keyringFile),
-                        atStart.key(
-                                        "insecure",
-                                        "run without a keyring on an address that others reach: anyone can join")
+                        atStart.key("insecure", "allow running without a keyring, so that anyone can join")
                                 .optional(Kind.flag(), Cluster::insecure))
                 .withBindAddress(bind);
         return Optional.of(
@@ -71,7 +66,7 @@ public final class ClusterKeys {
 
     private static boolean requireForwardSecrecy(Keys<Cluster> keys, boolean hasKeyring) {
         String name = "require-forward-secrecy";
-        boolean required = keys.key(name, "refuse nodes of versions without forward secrecy")
+        boolean required = keys.key(name, "reject peers that lack forward secrecy")
                 .optional(Kind.flag(), Cluster::requireForwardSecrecy);
         if (required && !hasKeyring) {
             keys.refuse(name, "needs a :keyring-file: without keys, nothing between the nodes is encrypted");
@@ -87,23 +82,25 @@ public final class ClusterKeys {
 
     private static Gossip gossip(Keys<Gossip> keys) {
         return new Gossip(
-                keys.key("gossip-interval-ms", "time between two rounds of gossip")
+                keys.key("gossip-interval-ms", "time between gossip rounds")
                         .optional(Kind.millis(50, 10_000), Gossip::interval),
-                keys.key("gossip-fanout", "members that receive gossip in each round")
+                keys.key("gossip-fanout", "number of peers per gossip round")
                         .optional(Kind.whole("peers are", 1, 10), Gossip::fanout),
-                keys.key("push-pull-interval-ms", "time between two full exchanges with a member")
+                keys.key("push-pull-interval-ms", "time between full state exchanges")
                         .optional(Kind.millis(1000, 60_000), Gossip::pushPull));
     }
 
     private static Detection detection(Keys<Detection> keys) {
         Detection read = new Detection(
-                keys.key("ping-interval-ms", "time between two pings; members are pinged in turn")
+                keys.key("ping-interval-ms", "time between pings; peers are pinged in turn")
                         .optional(Kind.millis(100, 30_000), Detection::pingInterval),
-                keys.key("ping-timeout-ms", "timeout of a ping, at most the interval")
+                keys.key(
+                                "ping-timeout-ms",
+                                "ping timeout, at most the interval; an equal value disables indirect pings")
                         .optional(Kind.millis(50, 10_000), Detection::pingTimeout),
-                keys.key("ping-req-count", "members asked to ping one that did not answer")
+                keys.key("ping-req-count", "number of peers asked to ping an unresponsive node")
                         .optional(Kind.whole("peers are", 1, 10), Detection::indirectPings),
-                keys.key("suspicion-mult", "a member that does not answer is dead after this × the interval × 2")
+                keys.key("suspicion-mult", "multiplier for the failure timeout")
                         .optional(Kind.whole("multipliers are", 1, 10), Detection::suspicionMultiplier));
         if (read.pingTimeout().compareTo(read.pingInterval()) > 0) {
             keys.refuse(
@@ -115,13 +112,14 @@ public final class ClusterKeys {
     }
 
     private static Sync sync(Keys<Sync> keys) {
-        boolean health = keys.key("sync-health", "share health").optional(Kind.flag(), Sync::health);
+        boolean health = keys.key("sync-health", "share health check results").optional(Kind.flag(), Sync::health);
         return new Sync(
                 health,
-                keys.key("sync-circuit-breaker", "share circuits").optional(Kind.flag(), Sync::circuitBreaker),
+                keys.key("sync-circuit-breaker", "share circuit breaker states")
+                        .optional(Kind.flag(), Sync::circuitBreaker),
                 keys.key("sync-drain", "share drains").optional(Kind.flag(), Sync::drain),
                 keys.restart(Restart.YES)
-                        .key("sync-conntrack", "share connections")
+                        .key("sync-conntrack", "replicate connections")
                         .optional(Kind.flag(), Sync::conntrack),
                 checkers(keys, health));
     }

@@ -27,23 +27,21 @@ public final class ControlKeys {
             "write a map such as {:algorithm :weighted-random}",
             LoadBalancing.DEFAULT,
             keys -> Optional.of(new LoadBalancing(
-                    keys.key("algorithm", "default algorithm of proxies; `:maglev` is the same as `:weighted-random`")
+                    keys.key("algorithm", "default algorithm; `:maglev` is a synonym for `:weighted-random`")
                             .optional(Kind.oneOf(Algorithm.class), LoadBalancing::algorithm),
-                    keys.key("weighted", "whether `:least-connections` divides the connections by the weights")
+                    keys.key("weighted", "whether `:least-connections` takes weights into account")
                             .optional(Kind.flag(), LoadBalancing::weighted),
-                    keys.key("update-interval-ms", "has no effect: `:least-connections` compares the present counts")
+                    keys.key("update-interval-ms", "accepted, but has no effect")
                             .optional(Kind.millis(100, 60_000), LoadBalancing::updateInterval))));
 
     public static final Structure<Rate> RATE = Structure.<Rate>of(
                     "write a map such as {:requests-per-sec 100 :burst 200}", keys -> {
                         Kind<Integer> rates = Kind.whole("rates are", 1, Rate.MAX);
-                        var perSecond = keys.key("requests-per-sec", "new connections per second, on average")
+                        var perSecond = keys.key("requests-per-sec", "average rate of new connections")
                                 .required(rates, "rates are 1-" + Rate.MAX, Rate::perSecond);
-                        var burst = keys.key("burst", "new connections at once")
+                        var burst = keys.key("burst", "maximum burst of new connections")
                                 .required(rates, "bursts are 1-" + Rate.MAX, Rate::burst);
-                        var count = keys.key(
-                                        "count",
-                                        "what counts: `:attempts`, also those with forged addresses, or completed `:handshakes` alone, which leaves UDP without a limit")
+                        var count = keys.key("count", "count all connection attempts, or only completed TCP handshakes")
                                 .optional(Kind.oneOf(Rate.Count.class), Rate.Count.ATTEMPTS, Rate::count);
                         return perSecond.flatMap(steady -> burst.map(atOnce -> new Rate(steady, atOnce, count)));
                     })
@@ -53,9 +51,9 @@ public final class ControlKeys {
                     "write a map of :per-source and :per-backend",
                     RateLimits.NONE,
                     keys -> Optional.of(new RateLimits(
-                            keys.key("per-source", "RATE of each client (IPv6: each /64)")
+                            keys.key("per-source", "RATE limit per client address (IPv6: per /64)")
                                     .maybe(RATE, "no limit", RateLimits::perSource),
-                            keys.key("per-backend", "RATE to each target, over all proxies")
+                            keys.key("per-backend", "RATE limit per target, across all proxies")
                                     .maybe(RATE, "no limit", RateLimits::perTarget))))
             .named("RateLimits");
 
@@ -63,20 +61,19 @@ public final class ControlKeys {
             "write a map such as {:enabled true}",
             Metrics.DEFAULT,
             keys -> Optional.of(new Metrics(
-                    keys.key("enabled", "serve metrics to Prometheus").optional(Kind.flag(), Metrics::enabled),
-                    keys.key("bind", "address to listen on").optional(Kind.address(), Metrics::bind),
+                    keys.key("enabled", "serve Prometheus metrics").optional(Kind.flag(), Metrics::enabled),
+                    keys.key("bind", "listen address").optional(Kind.address(), Metrics::bind),
                     keys.key("port", "TCP port").optional(Kind.port(), Metrics::port),
-                    keys.key("path", "of the HTTP request")
-                            .optional(Kind.text("/\\S*", "a path begins with /"), Metrics::path))));
+                    keys.key("path", "URL path").optional(Kind.text("/\\S*", "a path begins with /"), Metrics::path))));
 
     static final Structure<Bgp> BGP = Structure.of(
             "write a map such as {:enabled true}",
             Bgp.DEFAULT,
             keys -> Optional.of(new Bgp(
-                    keys.key("enabled", "let BIRD announce the VIPs").optional(Kind.flag(), Bgp::enabled),
-                    keys.key("route-table", "the kernel's routing table from which BIRD learns them")
+                    keys.key("enabled", "announce the VIPs through BIRD").optional(Kind.flag(), Bgp::enabled),
+                    keys.key("route-table", "kernel routing table from which BIRD imports the VIPs")
                             .optional(Kind.whole("tables are", 1, Bgp.LAST_TABLE), Bgp::routeTable),
-                    keys.key("control-socket", "BIRD's control socket, for the state of its sessions")
+                    keys.key("control-socket", "BIRD's control socket")
                             .optional(
                                     Kind.wholePath("write the absolute path of BIRD's socket"), Bgp::controlSocket))));
 
@@ -84,15 +81,14 @@ public final class ControlKeys {
             "write a map such as {:enabled true}",
             AccessLog.DEFAULT,
             keys -> Optional.of(new AccessLog(
-                    keys.key("enabled", "write a line for each connection that ended")
-                            .optional(Kind.flag(), AccessLog::enabled),
-                    keys.key("format", "of a line").optional(Kind.oneOf(AccessLog.Format.class), AccessLog::format),
-                    keys.key("path", "of the file").optional(Kind.path(), AccessLog::path),
+                    keys.key("enabled", "log each finished connection").optional(Kind.flag(), AccessLog::enabled),
+                    keys.key("format", "log format").optional(Kind.oneOf(AccessLog.Format.class), AccessLog::format),
+                    keys.key("path", "log file").optional(Kind.path(), AccessLog::path),
                     keys.key("max-file-size-mb", "size in MiB at which the file is rotated")
                             .optional(Kind.whole("megabytes are", 1, 1_048_576), AccessLog::maxFileSizeMb),
-                    keys.key("max-files", "files kept")
+                    keys.key("max-files", "number of log files to keep")
                             .optional(Kind.whole("files are", 1, 10_000), AccessLog::maxFiles),
-                    keys.key("buffer-size", "lines that may wait for the disk; more are lost and counted")
+                    keys.key("buffer-size", "maximum number of lines waiting to be written")
                             .optional(Kind.whole("lines are", 1, 10_000_000), AccessLog::bufferSize))));
 
     public static final Structure<CircuitBreaker> CIRCUIT_BREAKER = Structure.of(
@@ -104,8 +100,8 @@ public final class ControlKeys {
     private static final Structure<Tls> TLS = Structure.of("write a map of :cert and :key", keys -> {
         String allowed = "write the path of a PEM file as a string";
         var certificate =
-                keys.key("cert", "PEM file of the certificate").required(Kind.path(), allowed, Tls::certificate);
-        var key = keys.key("key", "PEM file of its key").required(Kind.path(), allowed, Tls::key);
+                keys.key("cert", "PEM file with the certificate").required(Kind.path(), allowed, Tls::certificate);
+        var key = keys.key("key", "PEM file with the PKCS#8 private key").required(Kind.path(), allowed, Tls::key);
         return certificate.flatMap(cert -> key.map(secret -> new Tls(cert, secret)));
     });
 
@@ -118,19 +114,18 @@ public final class ControlKeys {
         Kind<Integer> errors = Kind.whole("error thresholds are", 1, 1_000_000);
         Kind<Integer> requests = Kind.whole("requests here are", 1, 1_000_000);
         return Optional.of(new CircuitBreaker(
-                keys.key("enabled", "cut off targets with too many errors")
-                        .optional(Kind.flag(), CircuitBreaker::enabled),
-                keys.key("error-threshold", "errors in the window before it may open")
+                keys.key("enabled", "enable the circuit breaker").optional(Kind.flag(), CircuitBreaker::enabled),
+                keys.key("error-threshold", "minimum number of errors in the window to open the circuit")
                         .optional(errors, CircuitBreaker::errorThreshold),
-                keys.key("error-rate-threshold", "share of errors before it opens")
+                keys.key("error-rate-threshold", "minimum error rate to open the circuit")
                         .optional(errorRate(), CircuitBreaker::errorRateThreshold),
-                keys.key("half-open-requests", "new connections allowed while half-open")
+                keys.key("half-open-requests", "trial connections allowed while the circuit is half-open")
                         .optional(requests, CircuitBreaker::halfOpenRequests),
-                keys.key("reset-timeout-ms", "time from open to half-open")
+                keys.key("reset-timeout-ms", "time until an open circuit becomes half-open")
                         .optional(Kind.millis(100, 3_600_000), CircuitBreaker::resetTimeout),
-                keys.key("min-requests", "connections in the window before the rate counts")
+                keys.key("min-requests", "minimum number of connections in the window to evaluate the error rate")
                         .optional(requests, CircuitBreaker::minRequests),
-                keys.key("window-size-ms", "how far back errors count")
+                keys.key("window-size-ms", "length of the window in which errors are counted")
                         .optional(Kind.millis(1000, 3_600_000), CircuitBreaker::window)));
     }
 
@@ -155,7 +150,7 @@ public final class ControlKeys {
         AdminApi read = new AdminApi(
                 listener.key("enabled", "serve the admin API and the dashboard")
                         .optional(Kind.flag(), AdminApi::enabled),
-                listener.key("bind", "address to listen on; one that is not loopback needs a key")
+                listener.key("bind", "listen address; a non-loopback address requires an API key")
                         .optional(Kind.address(), AdminApi::bind),
                 listener.key("port", "TCP port").optional(Kind.port(), AdminApi::port),
                 keys.key(
@@ -163,13 +158,13 @@ public final class ControlKeys {
                                 "the API key that callers must send, at least " + AdminApi.MIN_KEY_LENGTH
                                         + " characters")
                         .maybe(Kind.secret("an api-key", AdminApi.MIN_KEY_LENGTH), "none", AdminApi::apiKey),
-                keys.key("api-key-file", "a file that holds the API key instead")
+                keys.key("api-key-file", "file that contains the API key")
                         .maybe(Kind.path(), "none", AdminApi::apiKeyFile),
-                keys.key("read-only-key-file", "a file that holds a read-only API key")
+                keys.key("read-only-key-file", "file that contains a read-only API key")
                         .maybe(Kind.path(), "none", AdminApi::readOnlyKeyFile),
                 listener.key("tls", "").maybe(TLS, "no TLS", AdminApi::tls),
-                keys.key("allowed-origins", "`[\"https://example.com\" …]`: origins allowed by CORS, `\"*\"` for all")
-                        .maybe(origins(), "its own", AdminApi::allowedOrigins));
+                keys.key("allowed-origins", "origins allowed by CORS, such as `[\"https://example.com\"]` or `[\"*\"]`")
+                        .maybe(origins(), "same origin only", AdminApi::allowedOrigins));
         if (keys.has("api-key") && keys.has("api-key-file")) {
             keys.refuse("api-key", "found :api-key-file too; write one of them");
         }

@@ -31,40 +31,38 @@ public final class HealthCheckKeys {
     private static Optional<HealthCheck> read(Keys<HealthCheck> keys) {
         Kind<Integer> thresholds = Kind.whole("thresholds are", 1, HealthCheck.MAX_THRESHOLD);
         HealthCheck check = new HealthCheck(
-                keys.key("type", "how a target is checked").optional(TYPE, HealthCheck::type),
-                keys.key("path", "of the HTTP request").optional(PATH, HealthCheck::path),
-                keys.key("interval-ms", "between two checks")
+                keys.key("type", "type of check").optional(TYPE, HealthCheck::type),
+                keys.key("path", "HTTP request path").optional(PATH, HealthCheck::path),
+                keys.key("interval-ms", "time between checks")
                         .optional(
                                 Kind.millis(HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS),
                                 HealthCheck::interval),
-                keys.key(
-                                "timeout-ms",
-                                "timeout of one check; it may exceed the interval, and the checks of a target never overlap")
+                keys.key("timeout-ms", "timeout of one check; it may exceed the interval")
                         .optional(
                                 Kind.millis(HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS),
                                 HealthCheck::timeout),
-                keys.key("healthy-threshold", "successes in a row").optional(thresholds, HealthCheck::healthyThreshold),
-                keys.key("unhealthy-threshold", "failures in a row")
+                keys.key("healthy-threshold", "consecutive successes that make a target healthy")
+                        .optional(thresholds, HealthCheck::healthyThreshold),
+                keys.key("unhealthy-threshold", "consecutive failures that make a target unhealthy")
                         .optional(thresholds, HealthCheck::unhealthyThreshold),
-                keys.key("expected-codes", "HTTP statuses that are a success, also as ranges: `[\"200-399\" 401]`")
+                keys.key("expected-codes", "accepted HTTP status codes, such as `[\"200-399\" 401]`")
                         .optional(codes(), HealthCheck::expectedCodes),
-                keys.key("host", "Host header, sent as it is written; without a port, also the TLS name")
+                keys.key("host", "HTTP Host header and TLS server name")
                         .inherited(
                                 Kind.parsed(HostName::requireHeader, "write the Host header as a string"),
-                                "the target's",
+                                "from TARGET",
                                 HealthCheck::host),
-                keys.key("port", "where to check").inherited(Kind.port(), "the target's", HealthCheck::port),
-                keys.key("verify-tls", "whether a certificate must be valid")
+                keys.key("port", "port to check").inherited(Kind.port(), "from TARGET", HealthCheck::port),
+                keys.key("verify-tls", "verify the target's certificate")
                         .optional(Kind.flag(), HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        check = check.withProxyProtocol(keys.key(
-                        "proxy-protocol",
-                        "whether a check over TCP begins with a PROXY header: the proxy's version, or else version 1")
-                .maybe(
-                        Kind.flag(),
-                        "the proxy's setting; `false` for a check of another `:port`",
-                        HealthCheck::proxyProtocol)
-                .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
+        check = check.withProxyProtocol(
+                keys.key("proxy-protocol", "send a PROXY header, in the proxy's version or else version 1")
+                        .maybe(
+                                Kind.flag(),
+                                "from PROXY, but `false` when checking a different `:port`",
+                                HealthCheck::proxyProtocol)
+                        .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();
         if (check.type() == HealthCheck.Type.COMMAND
                 && check.options().command().isEmpty()

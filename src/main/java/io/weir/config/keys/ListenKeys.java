@@ -68,14 +68,14 @@ public final class ListenKeys {
     }
 
     private static Optional<Listen> read(Keys<Listen> keys) {
-        Optional<List<String>> interfaces = keys.key("interfaces", "interfaces to attach to")
+        Optional<List<String>> interfaces = keys.key("interfaces", "interfaces that receive client traffic")
                 .maybe(
                         AT_LEAST_ONE,
-                        "the interfaces whose network contains the address, else all that have an address",
+                        "those in the VIP's subnet, or else all that have an IP address",
                         listen -> CommonKinds.some(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);
-        Optional<List<Protocol>> protocols = keys.key("protocols", "`[:tcp]`, `[:udp]` or both")
+        Optional<List<Protocol>> protocols = keys.key("protocols", "transport protocols to accept")
                 .maybe(
                         PROTOCOLS,
                         "`[:tcp :udp]`",
@@ -99,16 +99,15 @@ public final class ListenKeys {
     /** Reads the VIPs. Returns an empty list for {@code :local}, which means every address of this host. */
     private static Optional<List<IpAddress>> addresses(Keys<Listen> keys) {
         Optional<List<IpAddress>> one = keys.key(
-                        "address",
-                        "the service's address (VIP), IPv4 or IPv6, or `:local` for every address of this host")
+                        "address", "virtual IP address (VIP), or `:local` for every address of this host")
                 .maybe(
                         ADDRESS,
-                        "with `:interfaces` every address, also of packets that are routed through; else `:local`",
+                        "`:local`; if `:interfaces` is set, any destination, including transit traffic",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
-        Optional<List<IpAddress>> several = keys.key("addresses", "several VIPs, of both families")
+        Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(
                         ADDRESSES,
-                        "this or `:address`",
+                        "none",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() > 1));
         return keys.has("address") && keys.has("addresses")
                 ? keys.refuse("found both :address and :addresses; a listener has one of them")
@@ -117,19 +116,18 @@ public final class ListenKeys {
 
     /** Reads {@code :port} or {@code :ports}. A printed listener uses {@code :ports} only if it has several ports. */
     private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
-        Optional<PortRange> one = keys.key("port", "TCP and UDP port, or a range: `\"10000-10100\"`")
+        Optional<PortRange> one = keys.key("port", "port or port range, such as `\"10000-10100\"`")
                 .maybe(
                         CommonKinds.PORT_RANGE,
-                        "this or `:ports`",
+                        "required without `:ports`",
                         listen -> listen.hasPorts()
                                 ? Optional.empty()
                                 : Optional.of(listen.ports().getFirst()));
         Optional<List<PortRange>> several = keys.key(
-                        "ports",
-                        "ports and ranges: `[443 \"10000-10100\"]`; a target without a `:port` gets the same port")
+                        "ports", "several ports or ranges, such as `[443 \"10000-10100\"]`")
                 .maybe(
                         CommonKinds.PORT_RANGES,
-                        "this or `:port`",
+                        "required without `:port`",
                         listen -> listen.hasPorts() ? Optional.of(listen.ports()) : Optional.empty());
         if (keys.has("port") && keys.has("ports")) {
             return keys.refuse("found both :port and :ports; a listener has one of them");

@@ -21,11 +21,11 @@ public final class PoolKeys {
             keys -> Optional.of(new StoredPersistence(
                     keys.key("timeout-sec", "how long a client keeps its server after its last connection")
                             .optional(CommonKinds.TIMEOUT, StoredPersistence::timeout),
-                    keys.key("prefix-v4", "IPv4 clients in one prefix of this length count as one client")
+                    keys.key("prefix-v4", "prefix length by which IPv4 clients are grouped")
                             .optional(Kind.whole("prefixes are", 0, 32), StoredPersistence::prefixV4),
-                    keys.key("prefix-v6", "the same for IPv6")
+                    keys.key("prefix-v6", "prefix length by which IPv6 clients are grouped")
                             .optional(Kind.whole("prefixes are", 0, 128), StoredPersistence::prefixV6),
-                    keys.key("group", "proxies with the same name send a client to the same host")
+                    keys.key("group", "proxies with the same group name send a client to the same server")
                             .maybe(CommonKinds.NAME, "the proxy's name", StoredPersistence::group))));
 
     /**
@@ -53,31 +53,31 @@ public final class PoolKeys {
     static void read(OptionKeys keys) {
         keys.maybe(
                 "algorithm",
-                "`:maglev`, `:round-robin` or `:least-connections`",
+                "load-balancing algorithm",
                 Kind.oneOf(Algorithm.class),
-                "the settings'",
+                "from SETTINGS",
                 ProxyOption.ALGORITHM);
         keys.maybe(
                 "connection-timeout-sec",
-                "as in the settings",
+                "TCP idle timeout",
                 CommonKinds.TIMEOUT,
-                "the settings'",
+                "from SETTINGS",
                 ProxyOption.CONNECTION_TIMEOUT);
         keys.maybe(
-                "udp-timeout-sec", "as in the settings", CommonKinds.TIMEOUT, "the settings'", ProxyOption.UDP_TIMEOUT);
+                "udp-timeout-sec", "UDP idle timeout", CommonKinds.TIMEOUT, "from SETTINGS", ProxyOption.UDP_TIMEOUT);
         keys.optional(
                 "min-targets",
-                "a group's backups serve while fewer than this many other targets are available",
+                "backup targets are used while fewer than this many primary targets are available",
                 Kind.whole("targets are", 1, Group.MAX_TARGETS),
                 ProxyOption.MIN_TARGETS);
         keys.optional(
                 "use-backups",
-                "use the `:first` available backup, or `:all`",
+                "use only the first available backup target, or all of them",
                 Kind.oneOf(UseBackups.class),
                 ProxyOption.USE_BACKUPS);
         keys.optional(
                 "failback",
-                "with `false`, a target that a backup has replaced stays out until `weir undrain`",
+                "return to a recovered primary target automatically; `false` waits for `weir undrain`",
                 Kind.flag(),
                 ProxyOption.FAILBACK);
         keys.optional(
@@ -87,29 +87,29 @@ public final class PoolKeys {
                 ProxyOption.RETRIES);
         keys.optional(
                 "on-idle",
-                "`:keep` a TCP connection that exceeds `:connection-timeout-sec`, or `:reset` both ends",
+                "keep or reset TCP connections that exceed the idle timeout",
                 Kind.oneOf(OnIdle.class),
                 ProxyOption.ON_IDLE);
         keys.optional(
                 "on-unhealthy",
-                "`:keep` or `:reset` the TCP connections of a target that has failed or was removed",
+                "keep or reset the TCP connections of a failed or removed target",
                 Kind.oneOf(OnUnhealthy.class),
                 ProxyOption.ON_UNHEALTHY);
         keys.maybe(
                 "allow",
-                "the only clients that are served: `[\"10.0.0.0/8\"]` or `{:file PATH}`",
+                "serve only these clients: `[\"10.0.0.0/8\"]` or `{:file PATH}`",
                 PrefixFiles.KIND,
                 "all",
                 ProxyOption.ALLOW);
         keys.maybe(
                 "deny",
-                "clients that are not served; of both lists, the most specific prefix wins",
+                "block these clients; the longest matching prefix in `:allow` and `:deny` wins",
                 PrefixFiles.KIND,
                 "none",
                 ProxyOption.DENY);
         keys.maybe(
                 "notify",
-                "the name of a program under `:commands` that runs when a target's health changes",
+                "name of the `:commands` entry to run when a target's health changes",
                 CommonKinds.NAME,
                 "none",
                 ProxyOption.NOTIFY);

@@ -77,55 +77,51 @@ public final class ProxyKeys {
     }
 
     private Optional<Proxy> read(Keys<Proxy> keys) {
-        Optional<String> name = keys.key("name", "unique, 1–64 of `[A-Za-z0-9._-]`")
+        Optional<String> name = keys.key("name", "unique name, 1–64 characters of `[A-Za-z0-9._-]`")
                 .required(CommonKinds.NAME, CommonKinds.NAMES, Proxy::name);
         Optional<Listen> listen =
                 keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.ALLOWED, Proxy::listen);
         OptionKeys options = new OptionKeys(keys);
         options.optional(
-                "local-clients",
-                "programs on this host are served too: at the listener's addresses, and also at 127.0.0.1 and ::1 if it has no address",
-                Kind.flag(),
-                ProxyOption.LOCAL_CLIENTS);
+                "local-clients", "also serve clients that run on this host", Kind.flag(), ProxyOption.LOCAL_CLIENTS);
         Targets kinds = targets(
                 listen,
                 options.maybe(
                         "health-check",
-                        "HEALTH-CHECK of its targets; it switches checks on for this proxy",
+                        "enables this HEALTH-CHECK for the proxy's targets",
                         HealthCheckKeys.STRUCTURE.over(healthDefaults),
-                        "the settings'",
+                        "from SETTINGS",
                         ProxyOption.HEALTH_CHECK));
-        Optional<Group> defaultGroup = keys.key("default-target", "a TARGET, or a vector of them")
+        Optional<Group> defaultGroup = keys.key("default-target", "backend servers: a TARGET, or a vector of them")
                 .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
         List<SourceRoute> bySource = keys.key(
-                        "source-routes", "a vector of SOURCE-ROUTE; the most specific source wins")
+                        "source-routes", "vector of SOURCE-ROUTE; the longest matching prefix wins")
                 .maybe(kinds.sourceRoutes, "none", proxy -> CommonKinds.some(proxy.sourceRoutes()))
                 .orElse(List.of());
-        List<SniRoute> byName = keys.key("sni-routes", "a vector of SNI-ROUTE")
+        List<SniRoute> byName = keys.key("sni-routes", "vector of SNI-ROUTE")
                 .maybe(kinds.sniRoutes, "none", proxy -> CommonKinds.some(proxy.sniRoutes()))
                 .orElse(List.of());
         options.maybe(
                 "hello-timeout-ms",
-                "how long a proxy with SNI routes waits for the client's TLS hello",
+                "how long SNI routing waits for the TLS ClientHello",
                 HELLO_TIMEOUT,
                 "3000; with `:when-no-name :reject` 30000",
                 ProxyOption.HELLO_TIMEOUT);
         options.optional(
                 "when-no-name",
-                "a connection whose hello could not be read (silent, incomplete, no TLS) continues as without SNI routes with `:default`, and is reset with `:reject`",
+                "if no ClientHello can be read, `:default` skips the SNI routes, and `:reject` resets the connection",
                 Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
                         "session-persistence",
-                        "`true` chooses the target by the client's address alone, and a route may have its own value; PERSISTENCE stores each client's server")
+                        "`true` chooses the target by hashing the client's address; a PERSISTENCE map stores each client's target")
                 .optional(Persistence.KIND, Persistence.NONE, Persistence::of);
         options.set(ProxyOption.STORED_PERSISTENCE, persistence.stored());
-        Optional<CircuitBreaker> breaker = keys.key("circuit-breaker", "CIRCUIT-BREAKER of this proxy")
-                .maybe(circuitBreaker, "the settings'", Proxy::circuitBreaker);
+        Optional<CircuitBreaker> breaker = keys.key("circuit-breaker", "the proxy's CIRCUIT-BREAKER")
+                .maybe(circuitBreaker, "from SETTINGS", Proxy::circuitBreaker);
         WhenNoTarget whenNoTarget = keys.key(
                         "when-no-target",
-                        "`:drop` lets clients wait. `:reject` refuses a connection at once that no target can take "
-                                + "(TCP reset, ICMP port unreachable); targets that have failed get none then")
+                        "if no target is available, `:drop` discards packets, and `:reject` sends a TCP reset or ICMP error")
                 .optional(Kind.oneOf(WhenNoTarget.class), WhenNoTarget.DROP, Proxy::whenNoTarget);
         forwarding(keys, options, listen);
         perDatagram(keys, options, listen, !persistence.equals(Persistence.NONE));
@@ -146,17 +142,17 @@ public final class ProxyKeys {
     private static void forwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
         Mode mode = options.optional(
                 "mode",
-                "with `:nat` targets see the client's address and must answer through Weir; with `:full-nat` they see one of Weir's; with `:dsr` they have the VIP and answer directly",
+                "forwarding mode: destination NAT, full NAT or direct server return",
                 Kind.oneOf(Mode.class),
                 ProxyOption.MODE);
         options.optional(
                 "hairpin",
-                "in `:nat`, clients in a target's own network get a source address too",
+                "in `:nat` mode, apply source NAT to clients in the target's subnet",
                 Kind.flag(),
                 ProxyOption.HAIRPIN);
         Optional<Boolean> crossFamily = options.maybe(
                 "cross-family",
-                "in `:full-nat`, a client whose address family has no target goes to the targets of the other family",
+                "in `:full-nat` mode, translate between IPv4 and IPv6 if no target has the client's address family",
                 Kind.flag(),
                 "`true` if a VIP's family has no default target, else `false`",
                 ProxyOption.CROSS_FAMILY);
@@ -165,25 +161,25 @@ public final class ProxyKeys {
         }
         options.maybe(
                 "source-addresses",
-                "what targets see in place of the client, or as a tunnel's outer source; up to 16 of each family. `:auto`: the VIP where it lies in the target's network, else this host's address on the route to the target",
+                "source addresses for full NAT or tunnels, up to 16 per address family",
                 SOURCE_ADDRESSES,
-                "the settings'",
+                "from SETTINGS",
                 ProxyOption.SOURCE_ADDRESSES);
         Optional<ProxyProtocol> header = options.maybe(
                 "proxy-protocol",
-                "`:v1` or `:v2`: TCP connections and health checks begin with the header of the PROXY protocol",
+                "PROXY protocol version for TCP connections and health checks",
                 Kind.oneOf(ProxyProtocol.class),
                 "none",
                 ProxyOption.PROXY_PROTOCOL);
         options.optional(
                 "encapsulation",
-                "in `:dsr`, `:none` reaches targets by their MAC addresses, `:ipip` and `:gue` through a tunnel",
+                "tunnel type in `:dsr` mode; `:none` forwards by MAC address",
                 Kind.oneOf(Encapsulation.class),
                 ProxyOption.ENCAPSULATION);
         options.optional("gue-port", "the targets' UDP port for `:gue`", Kind.port(), ProxyOption.GUE_PORT);
         options.optional(
                 "announce",
-                "when BGP announces the VIP: `:always`, or `:when-healthy` while it has a healthy target",
+                "when BGP announces the VIP; `:when-healthy` requires a healthy target",
                 Kind.oneOf(Announce.class),
                 ProxyOption.ANNOUNCE);
         if (header.isPresent()
@@ -196,7 +192,7 @@ public final class ProxyKeys {
     private static void perDatagram(
             Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen, boolean isPersistent) {
         if (!options.optional(
-                "per-datagram", "each UDP datagram chooses a target", Kind.flag(), ProxyOption.PER_DATAGRAM)) {
+                "per-datagram", "balance each UDP datagram separately", Kind.flag(), ProxyOption.PER_DATAGRAM)) {
             return;
         }
         if (listen.filter(all -> !all.protocols().contains(Protocol.UDP)).isPresent()) {

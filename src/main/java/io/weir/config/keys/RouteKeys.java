@@ -33,7 +33,9 @@ public final class RouteKeys {
 
     public static Structure<SourceRoute> ofSources(Kind<Group> group) {
         return Structure.<SourceRoute>of("a source route is a map with :source and :target", keys -> {
-                    Optional<Source> source = keys.key("source", "clients: a prefix, an address, or a host name")
+                    Optional<Source> source = keys.key(
+                                    "source",
+                                    "client prefix, address or host name; names are resolved when the file is loaded")
                             .required(SOURCE, SOURCE_HINT, SourceRoute::source);
                     Optional<Group> targets = targets(keys, group, SourceRoute::group);
                     boolean persistent = persistence(keys, SourceRoute::sessionPersistence);
@@ -44,7 +46,9 @@ public final class RouteKeys {
 
     public static Structure<SniRoute> ofNames(Kind<Group> group) {
         return Structure.<SniRoute>of("an SNI route is a map with :sni-hostname and :target", keys -> {
-                    Optional<String> hostname = keys.key("sni-hostname", "TLS name; `*.example.com` matches one label")
+                    Optional<String> hostname = keys.key(
+                                    "sni-hostname",
+                                    "TLS server name; the wildcard in `*.example.com` matches exactly one label")
                             .required(HOSTNAME, HOSTNAME_HINT, SniRoute::hostname);
                     Optional<Group> targets = targets(keys, group, SniRoute::group);
                     boolean persistent = persistence(keys, SniRoute::sessionPersistence);
@@ -56,9 +60,9 @@ public final class RouteKeys {
     /** Parses {@code :target} or its synonym {@code :targets}. Generated configurations use {@code :targets}. */
     private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Group> value) {
         Optional<Group> one = keys.key("target", "a TARGET, or a vector of them")
-                .maybe(group, "this or `:targets`", _ -> Optional.empty());
-        Optional<Group> several =
-                keys.key("targets", "the same").maybe(group, "this or `:target`", value.andThen(Optional::of));
+                .maybe(group, "required without `:targets`", _ -> Optional.empty());
+        Optional<Group> several = keys.key("targets", "synonym for `:target`")
+                .maybe(group, "required without `:target`", value.andThen(Optional::of));
         if (keys.has("target") == keys.has("targets")) {
             return keys.refuse(
                     keys.has("target")
@@ -69,7 +73,7 @@ public final class RouteKeys {
     }
 
     private static <R> boolean persistence(Keys<R> keys, Function<R, Boolean> value) {
-        return keys.key("session-persistence", "as for a proxy, but only for the clients of this route")
+        return keys.key("session-persistence", "session persistence for this route's clients")
                 .optional(Kind.flag(), false, value);
     }
 

@@ -51,74 +51,65 @@ public final class SettingsKeys {
     private static Optional<Settings> read(Keys<Settings> keys) {
         Keys<Settings> atStart = keys.restart(Restart.YES);
         Settings settings = new Settings(
-                keys.key(
-                                "stats-enabled",
-                                "count packets and bytes of each connection, and report its beginning and end")
+                keys.key("stats-enabled", "count packets and bytes per connection, and publish connection events")
                         .optional(Kind.flag(), Settings::statsEnabled),
                 timeouts(keys.part(Settings::timeouts)),
-                atStart.key("max-connections", "size of the flow table")
+                atStart.key("max-connections", "size of the flow table, which tracks connections")
                         .optional(Kind.whole("connections are", 1, Settings.MAX_CONNECTIONS), Settings::maxConnections),
-                keys.key("xdp-mode", "how the data path is attached")
+                keys.key("xdp-mode", "how Weir attaches to interfaces")
                         .optional(Kind.oneOf(XdpMode.class), Settings::xdpMode),
-                keys.key(
-                                "reply-interfaces",
-                                "interfaces on which the targets' replies arrive, `:auto` or `[\"eth1\" …]`")
+                keys.key("reply-interfaces", "interfaces that receive the targets' replies, such as `[\"eth1\"]`")
                         .optional(Kind.orAuto(ListenKeys.AT_LEAST_ONE), Settings::replyInterfaces),
-                atStart.key("route-localnet", "let packets to 127.0.0.0/8 come from outside: `:auto`, `true`, `false`")
+                atStart.key("route-localnet", "allow forwarding to 127.0.0.0/8: `:auto`, `true` or `false`")
                         .optional(Kind.orAuto(Kind.flag("write :auto, true or false")), Settings::routeLocalnet),
-                atStart.key("pin-path", "directory in bpffs for maps and links")
+                atStart.key("pin-path", "bpffs directory for Weir's BPF maps and links")
                         .optional(Kind.wholePath("write the absolute path of a directory in bpffs"), Settings::pinPath),
-                keys.key("on-stop", "`:keep` leaves the data path when the process is stopped, `:detach` removes it")
+                keys.key(
+                                "on-stop",
+                                "when the process stops, `:keep` continues forwarding, and `:detach` removes the data path")
                         .optional(Kind.oneOf(OnStop.class), Settings::onStop),
                 guards(keys.part(Settings::guards)),
                 control(keys.part(Settings::control)));
         return Optional.of(settings.withSourceAddresses(keys.key(
-                                "source-addresses", "default source addresses of proxies; not for tunnels")
+                                "source-addresses", "default source addresses for full NAT; tunnels do not use them")
                         .maybe(ProxyKeys.SOURCE_ADDRESSES, "`:auto`", all -> CommonKinds.some(all.sourceAddresses()))
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key(
                                 "source-networks",
-                                "with `:bgp`, unused prefixes that contain the source addresses of all nodes; connections from them survive their node")
+                                "with BGP, dedicated prefixes that contain all nodes' source addresses, so that full NAT connections survive a node failure")
                         .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
                 .withCommands(keys.key(
                                 "commands",
-                                "programs for `:command` and `:notify`: `{\"NAME\" [\"/path\" \"argument\"]}`; only the file can set them")
+                                "named programs that Weir may run: `{\"NAME\" [\"/path\" \"argument\"]}`; the API cannot set them")
                         .maybe(
                                 COMMANDS,
                                 "none",
                                 all -> Optional.of(all.commands()).filter(some -> !some.isEmpty()))
                         .orElse(Map.of()))
-                .withRevisions(atStart.key(
-                                "revisions",
-                                "keep the proxies and the common settings as revisions, which the cluster shares")
+                .withRevisions(atStart.key("revisions", "keep a versioned configuration that all nodes share")
                         .optional(Kind.flag(), Settings::revisions)));
     }
 
     private static Guards guards(Keys<Guards> keys) {
         Kind<HashSeed> seed = Kind.secret("a hash-seed", HashSeed.SHORTEST).as(HashSeed::new, HashSeed::text);
         return new Guards(
-                keys.key(
-                                "protect-targets",
-                                "drop packets that clients send directly to the targets, bypassing the listeners")
+                keys.key("protect-targets", "drop packets that clients send directly to targets")
                         .optional(Kind.flag(), Guards::protectTargets),
                 keys.key(
                                 "hash-seed",
-                                "a secret, the same on all nodes: clients cannot work out which target a source port leads to")
+                                "secret that stops clients from predicting their target; use the same value on all nodes")
                         .maybe(seed, "none", Guards::hashSeed));
     }
 
     private static Timeouts timeouts(Keys<Timeouts> keys) {
         return new Timeouts(
-                keys.key(
-                                "connection-timeout-sec",
-                                "idle time that an established TCP connection is granted when the flow table fills; while there is room it is remembered for 2 h 4 min, unless its proxy has `:on-idle :reset`")
+                keys.key("connection-timeout-sec", "TCP idle timeout")
                         .optional(CommonKinds.TIMEOUT, Timeouts::established),
-                keys.key("udp-timeout-sec", "the same for UDP, and 2 min").optional(CommonKinds.TIMEOUT, Timeouts::udp),
-                keys.key("syn-timeout-sec", "time for a TCP handshake to complete")
-                        .optional(CommonKinds.TIMEOUT, Timeouts::syn),
-                keys.key("closing-timeout-sec", "after FIN in both directions, or RST of the backend")
+                keys.key("udp-timeout-sec", "UDP idle timeout").optional(CommonKinds.TIMEOUT, Timeouts::udp),
+                keys.key("syn-timeout-sec", "TCP handshake timeout").optional(CommonKinds.TIMEOUT, Timeouts::syn),
+                keys.key("closing-timeout-sec", "how long a connection is tracked after both FINs or the target's RST")
                         .optional(CommonKinds.TIMEOUT, Timeouts::closing));
     }
 
@@ -132,14 +123,14 @@ public final class SettingsKeys {
                 keys.key("admin-api", "").optional(ControlKeys.ADMIN_API, ControlPlane::adminApi),
                 keys.key("access-log", "").optional(ControlKeys.ACCESS_LOG, ControlPlane::accessLog),
                 keys.restart(Restart.YES)
-                        .key("dns-cache-path", "file that keeps the last addresses of host names")
+                        .key("dns-cache-path", "file that caches resolved addresses across restarts")
                         .maybe(Kind.path(), "none", ControlPlane::dnsCache),
-                keys.key("circuit-breaker", "CIRCUIT-BREAKER of proxies without one")
-                        .maybe(ControlKeys.CIRCUIT_BREAKER, "as there", ControlPlane::circuitBreaker),
-                keys.key("cluster", "the peers of this node").optional(ClusterKeys.STRUCTURE, ControlPlane::cluster),
+                keys.key("circuit-breaker", "default CIRCUIT-BREAKER")
+                        .maybe(ControlKeys.CIRCUIT_BREAKER, "see its table", ControlPlane::circuitBreaker),
+                keys.key("cluster", "CLUSTER settings").optional(ClusterKeys.STRUCTURE, ControlPlane::cluster),
                 keys.key(
                                 "vrrp-notify-fifo",
-                                "keepalived's `vrrp_notify_fifo`, by which Weir learns which VIPs this node has")
+                                "path of keepalived's `vrrp_notify_fifo`, from which Weir reads its VRRP state")
                         .maybe(
                                 Kind.wholePath("write the absolute path of keepalived's vrrp_notify_fifo"),
                                 "none",
@@ -148,23 +139,21 @@ public final class SettingsKeys {
 
     private static HealthChecks health(Keys<HealthChecks> keys) {
         return new HealthChecks(
-                keys.key(
-                                "health-check-enabled",
-                                "check all targets; when `false`, only those of a proxy with a `:health-check`")
+                keys.key("health-check-enabled", "also check the targets of proxies that have no `:health-check`")
                         .optional(Kind.flag(), HealthChecks::enabled),
-                keys.key("health-check-defaults", "HEALTH-CHECK of targets without one")
+                keys.key("health-check-defaults", "default HEALTH-CHECK")
                         .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),
                 keys.key(
                                 "recovery-step-sec",
-                                "seconds for each step, while a recovered or newly discovered target gets 25, 50, 75, then 100 % of its weight")
+                                "duration of each slow-start step (25%, 50% and 75% of the weight) for recovered or newly discovered targets")
                         .optional(Kind.seconds(0, 3600), HealthChecks::recoveryStep));
     }
 
     private static Drains drains(Keys<Drains> keys) {
         return new Drains(
-                keys.key("default-drain-timeout-ms", "a drain ends after this time; remaining connections continue")
+                keys.key("default-drain-timeout-ms", "drain timeout; remaining TCP connections are not closed")
                         .optional(Kind.millis(1000, Drains.MAX_TIMEOUT_MS), Drains::timeout),
-                keys.key("drain-check-interval-ms", "how often the remaining connections are counted")
+                keys.key("drain-check-interval-ms", "how often a drain counts the remaining connections")
                         .optional(Kind.millis(100, 60_000), Drains::checkInterval));
     }
 }

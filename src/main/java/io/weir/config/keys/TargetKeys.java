@@ -138,14 +138,13 @@ public final class TargetKeys {
         Optional<Integer> port = port(keys, listener);
         Optional<Destination> destination = destination(keys, port);
         Optional<Integer> weight = keys.key(
-                        "weight", "share of new connections, relative to the others; all of a group have one, or none")
-                .maybe(WEIGHT, "all are equal", target -> Optional.of(target.weight()));
-        Optional<HealthCheck> check = keys.key("health-check", "HEALTH-CHECK of this target")
-                .maybe(healthCheck, "the proxy's", Target::healthCheck);
+                        "weight", "relative share of new connections; set it on all targets of a group or on none")
+                .maybe(WEIGHT, "equal shares", target -> Optional.of(target.weight()));
+        Optional<HealthCheck> check = keys.key("health-check", "this target's HEALTH-CHECK")
+                .maybe(healthCheck, "from PROXY", Target::healthCheck);
         TargetOptions options = options(member.part(Member::options));
         boolean isOptional = member.key(
-                        "optional",
-                        "a start or a change succeeds while its `:host`, `:srv` or `:file` gives no address")
+                        "optional", "accept the configuration even if `:host`, `:srv` or `:file` yields no address")
                 .maybe(Kind.flag(), "`false`", one -> Optional.of(true).filter(_ -> one.isOptional()))
                 .orElse(false);
         keys.close();
@@ -163,15 +162,15 @@ public final class TargetKeys {
 
     private static TargetOptions options(Keys<TargetOptions> keys) {
         return new TargetOptions(
-                keys.key("name", "for `weir status` and `weir drain`")
+                keys.key("name", "name for `weir status` and `weir drain`")
                         .maybe(CommonKinds.NAME, "none", TargetOptions::name),
-                keys.key("backup", "serves only while fewer than `:min-targets` others can")
+                keys.key("backup", "makes this a backup target, see `:min-targets`")
                         .maybe(
                                 Kind.flag(),
                                 "`false`",
                                 options -> Optional.of(true).filter(_ -> options.backup()))
                         .orElse(false),
-                keys.key("max-connections", "the target's connection limit on this node, over all proxies")
+                keys.key("max-connections", "the target's connection limit on this node, across all proxies")
                         .maybe(
                                 CONNECTIONS,
                                 "no limit",
@@ -181,10 +180,10 @@ public final class TargetKeys {
 
     /** Reads the port. 0 means the port that the client connected to. */
     private static Optional<Integer> port(Keys<Target> keys, List<PortRange> listener) {
-        Optional<Integer> port = keys.key("port", "where it listens")
+        Optional<Integer> port = keys.key("port", "the target's port")
                 .maybe(
                         Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
-                        "with several ports in `:listen`, the one that the client asked for",
+                        "the original port, if the proxy listens on several",
                         target -> Optional.of(target.destination().port()).filter(number -> number != 0));
         if (keys.has("srv") || keys.has("file")) {
             return keys.has("port")
@@ -212,14 +211,15 @@ public final class TargetKeys {
     }
 
     private static Optional<Destination> destination(Keys<Target> keys, Optional<Integer> port) {
-        Optional<Endpoint> address = keys.key("ip", "IPv4 or IPv6 address")
+        Optional<Endpoint> address = keys.key(
+                        "ip", "IPv4 or IPv6 address; write a link-local address as `fe80::1%eth0`")
                 .maybe(
                         ADDRESS,
-                        "this, `:host`, `:srv` or `:file`",
+                        "required without `:host`, `:srv` or `:file`",
                         target -> target.destination() instanceof Destination.Fixed fixed
                                 ? Optional.of(fixed.endpoint())
                                 : Optional.empty());
-        Optional<String> host = keys.key("host", "DNS name: each A and AAAA record is a target")
+        Optional<String> host = keys.key("host", "DNS name; its addresses become targets and share the weight equally")
                 .maybe(
                         HOST,
                         "none",
@@ -230,7 +230,8 @@ public final class TargetKeys {
                 .maybe(SRV, "none", target -> source(target, TargetSource.Kind.SRV));
         Optional<TargetSource> file = keys.key("file", "watched file that lists the targets")
                 .maybe(FILE, "none", target -> source(target, TargetSource.Kind.FILE));
-        Optional<Duration> refresh = keys.key("dns-refresh-seconds", "how often the name is resolved")
+        Optional<Duration> refresh = keys.key(
+                        "dns-refresh-seconds", "time between DNS lookups; a failed lookup keeps the previous addresses")
                 .maybe(
                         REFRESH,
                         "" + DNS_REFRESH.toSeconds(),
