@@ -2,6 +2,9 @@
 # shellcheck shell=bash
 # Functions that the .deb, the .rpm and the tarball share. Sourced by their scripts in formats/.
 
+# shellcheck disable=SC2034 # used by the scripts in formats/
+GZIP_LEVEL=6
+
 # Prints an installation script, with packaging/lifecycle.sh in place of each line that sources it. The optional second argument is a sed
 # script for the inserted text.
 with_lifecycle() {

@@ -14,7 +14,7 @@ build_deb() {
     describe_package "$root" "$2" "$3"
     set_times "$root"
     # xz would save a sixth of the bytes and take twice as long to unpack. lintian refuses zstd.
-    dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$file" >/dev/null
+    dpkg-deb --root-owner-group -Zgzip -z"$GZIP_LEVEL" --build "$root" "$file" >/dev/null
     rm -rf "$root"
     report_package "$file"
 }

@@ -20,7 +20,7 @@ build_rpm() {
     with_lifecycle "$ROOT/packaging/rpm/weir.spec" 's/%/%%/g' >"$work/weir.spec"
     # HOME keeps out the builder's ~/.rpmmacros. Every rpm version can read gzip and SHA-256 (algorithm 8), which FIPS mode requires.
     HOME=$work TZ=UTC rpmbuild -bb --target "$processor-linux" --define "_topdir $work" --define "_tmppath $work" \
-        --define "_rpmdir $TARGET" --define "_rpmfilename $file" --define '_binary_payload w6.gzdio' \
+        --define "_rpmdir $TARGET" --define "_rpmfilename $file" --define "_binary_payload w$GZIP_LEVEL.gzdio" \
         --define '_binary_filedigest_algorithm 8' --define '_buildhost reproducible' --define 'use_source_date_epoch_as_buildtime 1' \
         --define "weir_tree $work/tree" --define "weir_files $work/files" --define "weir_version $2" \
         --define "weir_maintainer $(package_maintainer)" --define "weir_date $(LC_ALL=C date -u -d "@$SOURCE_DATE_EPOCH" '+%a %b %d %Y')" \

@@ -21,7 +21,7 @@ build_tarball() {
     { echo "$list" && find "$root/usr" ! -type d -printf '/usr/%P\n' | LC_ALL=C sort; } >"$work/list"
     mv "$work/list" "$root$list"
     tar --create --directory "$work" --format=gnu --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \
-        --mode=u=rwX,go=rX,a-s "$name" | gzip -6n >"$TARGET/$name.tar.gz"
+        --mode=u=rwX,go=rX,a-s "$name" | gzip -n "-$GZIP_LEVEL" >"$TARGET/$name.tar.gz"
     rm -rf "$work"
     report_package "$TARGET/$name.tar.gz"
 }

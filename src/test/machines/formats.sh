@@ -47,6 +47,7 @@ build_version() (
     die() { echo "FAILED: $*" >&2 && exit 1; }
     # shellcheck source=/dev/null
     . src/launcher/host.sh && . src/launcher/package.sh
+    GZIP_LEVEL=1
     for builder in build_rpm build_tarball; do
         "$builder" "$SHARED/tree" "$(dpkg-deb --field "$DEB" Version)$2" "$(dpkg-deb --field "$DEB" Architecture)"
     done
