@@ -13,6 +13,7 @@ Summary:        Layer-4 load balancer that keeps connections when a host dies
 # Weir's own license. The file "copyright" has those of the bundled software.
 License:        Apache-2.0
 Group:          System Environment/Daemons
+Packager:       %{weir_maintainer}
 
 # Automatic dependencies would offer the private libraries to other packages.
 AutoReqProv:    no
