@@ -13,7 +13,7 @@ public final class PermissionAdvice {
 
     static final String REFUSED =
             "the process has the required capabilities, but this kernel forbids it: its log (dmesg) may name a lockdown or a security"
-                    + " module; allow the operation there";
+                    + " module; allow the operation there, or in the container's seccomp profile";
 
     // The bit of each capability in a capability set; see capabilities(7).
     private static final long NET_ADMIN = 1L << 12;

@@ -50,8 +50,10 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     /** @param seesProcesses whether this user can see keepalived's process */
     public List<Finding> addresses(boolean seesProcesses) {
-        boolean mayComeFromVrrp =
-                fifo().isPresent() || !seesProcesses || HeldVips.keepalived().isPresent();
+        boolean mayComeFromVrrp = fifo().isPresent()
+                || !seesProcesses
+                || HeldVips.hasVrrpSocket()
+                || HeldVips.keepalived().isPresent();
         List<Finding> findings = new ArrayList<>();
         Set<IpAddress> unanswered = unanswered();
         vips().forEach((vip, proxy) -> {
@@ -154,12 +156,19 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         if (!vrrp.isUsed()) {
             return process.map(HeldVips::fileOf).map(this::compareWithoutFifo).orElse(List.of());
         }
-        if (process.isEmpty()) {
+        // A container does not see the host's processes, but it does see keepalived's socket.
+        if (process.isEmpty() && !HeldVips.hasVrrpSocket()) {
             return List.of(
                     problem("keepalived is not running, so this host gets no VIP: systemctl enable --now keepalived"
                             + (Files.exists(Path.of("/usr/sbin/keepalived")) ? "" : ", after apt install keepalived")));
         }
-        KeepalivedFile file = HeldVips.fileOf(process.get());
+        if (process.isEmpty() && !Files.exists(KeepalivedFile.DEFAULT_PATH)) {
+            return List.of(
+                    warning(
+                            "keepalived runs, but its configuration is not visible here, so it is not checked: in a container, add --volume /etc/keepalived:/etc/keepalived:ro"));
+        }
+        KeepalivedFile file =
+                process.map(HeldVips::fileOf).orElseGet(() -> new KeepalivedFile(KeepalivedFile.DEFAULT_PATH));
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
         adverts(file).forEach(findings::add);
         file.devices()

@@ -28,7 +28,12 @@ public final class Sysctls {
     private static final String LOCALNET = "/route_localnet";
     private static final String DEFAULT_IPV6 = "ipv6/conf/default/forwarding";
     private static final String RESERVED_PORTS = "ipv4/ip_local_reserved_ports";
-    private static final Path ROOT = Path.of("/proc/sys/net");
+    private static final Path OWN_ROOT = Path.of("/proc/sys/net");
+
+    /** A container's /proc/sys is read-only and runtimes refuse mounts below it, so the host's is mounted here. */
+    private static final Path MOUNTED_ROOT = Path.of("/host/proc/sys/net");
+
+    private static final Path ROOT = Files.isDirectory(MOUNTED_ROOT) ? MOUNTED_ROOT : OWN_ROOT;
 
     /** The size of the read buffer: enough for an ip_local_reserved_ports value that lists every second port. */
     private static final int LONGEST = 200_000;
@@ -278,7 +283,16 @@ public final class Sysctls {
     }
 
     private static DataplaneException refused(String path, IOException cause) {
+        String advice = isReadOnly() ? "; in a container, add --volume " + OWN_ROOT + ":" + MOUNTED_ROOT : "";
         return new DataplaneException(
-                "cannot access the kernel setting " + text(path) + ": " + cause.getMessage(), 0, cause);
+                "cannot access the kernel setting " + text(path) + ": " + cause.getMessage() + advice, 0, cause);
+    }
+
+    private static boolean isReadOnly() {
+        try {
+            return Files.getFileStore(ROOT).isReadOnly();
+        } catch (IOException unknown) {
+            return false;
+        }
     }
 }

@@ -40,7 +40,7 @@ final class EarlierTypes {
             }
             throw new DataplaneException(
                     "the pin path contains the flows of another version, and reading them requires CAP_SYS_ADMIN: start"
-                            + " this version once as root, or end all connections (weir detach)",
+                            + " this version once as root (a container with --cap-add SYS_ADMIN), or end all connections (weir detach)",
                     Errno.EPERM,
                     refused);
         }

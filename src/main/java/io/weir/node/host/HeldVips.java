@@ -44,7 +44,7 @@ public final class HeldVips {
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
         return listeners(pinPath)
-                .map(listeners -> of(roles, keepalived().isPresent(), listeners, addresses()))
+                .map(listeners -> of(roles, hasVrrpSocket() || keepalived().isPresent(), listeners, addresses()))
                 .orElse(List.of());
     }
 
@@ -103,7 +103,7 @@ public final class HeldVips {
 
     /**
      * Whether any program has a VRRP socket (IP protocol 112) in the calling thread's network namespace. This looks for
-     * sockets because the service user cannot see other users' processes.
+     * sockets because neither the service user nor a container can see keepalived's process.
      */
     public static boolean hasVrrpSocket() {
         return Stream.of("raw", "raw6")

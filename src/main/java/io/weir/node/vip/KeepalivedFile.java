@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /** The VIPs, gratuitous ARP settings and notify FIFOs in a keepalived.conf(5) and the files that it includes. */
 public final class KeepalivedFile {
 
-    private static final Path DEFAULT_PATH = Path.of("/etc/keepalived/keepalived.conf");
+    public static final Path DEFAULT_PATH = Path.of("/etc/keepalived/keepalived.conf");
     private static final Pattern READINESS = Pattern.compile("weir[- ]ready|/ready\\b");
 
     private final Path path;
