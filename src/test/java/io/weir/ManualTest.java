@@ -2,6 +2,7 @@ package io.weir;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.config.ConfigFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -51,6 +52,14 @@ final class ManualTest {
         assertThat(pages().filter(page -> page.startsWith("docs")))
                 .isNotEmpty()
                 .allSatisfy(page -> assertThat(readme).contains("(" + page + ")"));
+    }
+
+    @Test
+    void the_configuration_in_the_readme_is_runnable_without_warnings() {
+        String example = text(Path.of("README.md")).split("```edn\n")[1].split("```")[0];
+        ConfigFile file = ConfigFile.read(example, "README.md");
+        assertThat(file.runnable().proxies()).hasSize(1);
+        assertThat(file.warnings()).isEmpty();
     }
 
     @Test
