@@ -15,16 +15,18 @@ download() {
         in_machine "$backend" install -m 644 /shared/large /var/www/html/
     done
     touch "$SHARED/slow"
-    TIME=180 client http://192.0.2.80/large | trickle | sha256sum >"$SHARED/sum" &
+    TIME=900 client http://192.0.2.80/large | trickle | sha256sum >"$SHARED/sum" &
     DOWNLOAD=$!
     await "the download has begun" is_sending
 }
 
-# Reads only 640 KB per second, until the function "downloaded" asks for the rest.
+# Reads only 640 KB per second, until the function "downloaded" asks for the rest. After 20 s it reads 128 KB per second, so that the
+# download also outlasts the steps on an overloaded host.
 trickle() {
+    local slower=$((SECONDS + 20))
     while [[ -e $SHARED/slow ]]; do
         head -c 64K
-        sleep 0.1
+        sleep "0.$((SECONDS < slower ? 1 : 5))"
     done
     cat
 }

@@ -10,7 +10,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 (($# >= 3)) || { echo "usage: formats.sh DEB RPM TARBALL [SUITE]" >&2; exit 2; }
-DEB=$(readlink -f "$1") RPM=$(readlink -f "$2") TARBALL=$(readlink -f "$3") SUITE=${4:-bookworm}
+DEB=$(readlink -f "$1") RPM=$(readlink -f "$2") TARBALL=$(readlink -f "$3") SUITE=${4:-bookworm} FORMATS=${FORMATS:-deb rpm tarball}
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
 . src/test/machines/machines.sh
@@ -37,7 +37,7 @@ remove_commands() { block install sh $((INSTALL_BLOCK[$1] + 1)); }
 # Leaves the packages of one version in the machine's working directory: first, later or faulty.
 offer() { rm -f "$SHARED"/home/weir[-_]* && ln "$SHARED/$1"/weir[-_]* "$SHARED/home/"; }
 
-# Builds an rpm and a tarball with the given name from the tree, with a suffix after the version.
+# Builds the rpm and the tarball from the tree. Arguments: their directory, and a suffix for the version.
 # shellcheck disable=SC2034,SC2317 # the launcher's scripts use these variables and functions
 build_version() (
     ROOT=$PWD TARGET=$SHARED/$1
@@ -48,8 +48,9 @@ build_version() (
     # shellcheck source=/dev/null
     . src/launcher/host.sh && . src/launcher/package.sh
     GZIP_LEVEL=1
-    for builder in build_rpm build_tarball; do
-        "$builder" "$SHARED/tree" "$(dpkg-deb --field "$DEB" Version)$2" "$(dpkg-deb --field "$DEB" Architecture)"
+    for kind in $FORMATS; do
+        [[ $kind == deb ]] ||
+            "build_$kind" "$SHARED/tree" "$(dpkg-deb --field "$DEB" Version)$2" "$(dpkg-deb --field "$DEB" Architecture)"
     done
 )
 
@@ -216,7 +217,7 @@ plug client eth0 clients 192.0.2.9/24
 boot web 21 clients
 in_machine web systemctl start nginx
 
-for format in ${FORMATS:-deb rpm tarball}; do
+for format in $FORMATS; do
     fresh_host
     test_installation
     test_conflicts
