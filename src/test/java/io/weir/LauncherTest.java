@@ -185,12 +185,15 @@ class LauncherTest {
     @Test
     void lint_chooses_a_linter_by_file_extension_or_shebang_line(@TempDir Path tree) throws Exception {
         assertThat(lint(tree, "").output().lines())
-                .containsExactly("shellcheck --external-sources tool a.sh", "biome lint --error-on-warnings page.js");
+                .containsExactly(
+                        "shellcheck --external-sources tool a.sh",
+                        "biome lint --error-on-warnings page.js",
+                        "actionlint .github/workflows/ci.yml");
     }
 
     @Test
     void lint_fails_if_a_linter_reports_a_problem(@TempDir Path tree) throws Exception {
-        for (String linter : List.of("shellcheck", "biome")) {
+        for (String linter : List.of("shellcheck", "biome", "actionlint")) {
             Ended ended = lint(tree, linter + "() { [[ $1 == --version ]]; }");
             assertThat(ended.status()).as(ended.output()).isEqualTo(1);
             assertThat(ended.output()).endsWith("lint: " + linter + " found the problems above\n");
@@ -205,13 +208,15 @@ class LauncherTest {
                 . src/launcher/lint.sh
                 need_packages() { :; }
                 die() { echo "$*"; exit 1; }
-                git() { printf '%s\\n' tool a.sh page.js notes removed.sh; }
+                git() { printf '%s\\n' tool a.sh page.js notes removed.sh .github/workflows/ci.yml; }
                 shellcheck() { echo "shellcheck $*"; }
                 biome() { echo "biome $*"; }
+                actionlint() { echo "actionlint $*"; }
                 eval "$2"
                 echo '#!/usr/bin/env bash' >$ROOT/tool
                 echo 'this is no #!/bin/sh' >$ROOT/notes
-                touch $ROOT/a.sh $ROOT/page.js
+                mkdir -p $ROOT/.github/workflows
+                touch $ROOT/a.sh $ROOT/page.js $ROOT/.github/workflows/ci.yml
                 run_lint
                 """;
         return run(List.of("bash", "-c", script, "bash", tree.toString(), replacement));
