@@ -108,3 +108,16 @@ bootable_kernel() {
 
 # The archive is not compressed, because an emulated kernel decompresses it slowly.
 pack_initramfs() { (cd "$1" && find . | cpio --quiet -o -H newc); }
+
+# Prints an initramfs that boots the ext4 file system on the first virtio disk.
+#   disk_initramfs KERNEL-DIRECTORY STATIC-BUSYBOX WORK-DIRECTORY
+disk_initramfs() {
+    local root=$3
+    install -D "$2" "$root/bin/busybox"
+    install_modules "$1" "$root" virtio_pci virtio_blk crc32c_generic ext4
+    install "$(dirname "${BASH_SOURCE[0]}")/enter-host.sh" "$root/"
+    printf '%s\n' '#!/bin/busybox sh' '/bin/busybox --install -s /bin' '. /enter-host.sh' load_modules 'mkdir /disk' \
+        'mount -t devtmpfs dev /dev' 'mount /dev/vda /disk -t ext4' 'exec switch_root /disk /sbin/init' >"$root/init"
+    chmod +x "$root/init"
+    pack_initramfs "$root"
+}

@@ -41,20 +41,9 @@ make_disk() {
     mke2fs -q -t ext4 -d "$root" "$WORK/disk" 3G >/dev/null
 }
 
-make_initramfs() {
-    local root=$WORK/first
-    install -D "$(command -v busybox)" "$root/bin/busybox"
-    install_modules "$kernel" "$root" virtio_pci virtio_blk crc32c_generic ext4
-    install src/test/kernels/enter-host.sh "$root/"
-    printf '%s\n' '#!/bin/busybox sh' '/bin/busybox --install -s /bin' '. /enter-host.sh' load_modules 'mkdir /disk' \
-        'mount -t devtmpfs dev /dev' 'mount /dev/vda /disk -t ext4' 'exec switch_root /disk /sbin/init' >"$root/init"
-    chmod +x "$root/init"
-    pack_initramfs "$root" >"$WORK/initramfs"
-}
-
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
 make_disk
-make_initramfs
+disk_initramfs "$kernel" "$(command -v busybox)" "$WORK/first" >"$WORK/initramfs"
 timeout 1200 qemu-system-x86_64 -accel tcg,thread=multi -smp 2 -cpu max -m 2048 -display none -monitor none -no-reboot -nic none \
     -serial "file:$WORK/console" -serial stdio -drive "file=$WORK/disk,format=raw,if=virtio,cache=unsafe" \
     -kernel "$kernel"/boot/vmlinuz-* -initrd "$WORK/initramfs" \

@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# A client behind eth0 and a web server behind eth1, in network namespaces and with only busybox. Sourced by tests that have their own
+# network namespace and their own /run. The VIP is 192.0.2.80, and the server is 10.0.0.1:80.
+
+# Arguments: a namespace, this host's interface to it, and the first three octets of their network.
+connect() {
+    ip netns add "$1"
+    ip link add "$2" type veth peer name eth0 netns "$1"
+    ip address add "$3.251/24" dev "$2"
+    ip link set "$2" up
+    ip -n "$1" address add "$3.1/24" dev eth0
+    ip -n "$1" link set eth0 up
+}
+
+start_client_and_server() {
+    connect client eth0 192.0.2
+    connect web eth1 10.0.0
+    mkdir /run/www
+    head -c 10M /dev/urandom >/run/www/file
+    ip netns exec web busybox httpd -h /run/www
+}
+
+download_through_vip() {
+    ip netns exec client timeout 300 busybox wget -q -O /run/downloaded http://192.0.2.80/file
+    cmp /run/www/file /run/downloaded
+    echo "downloaded $(stat -c %s /run/downloaded) bytes through the VIP, and all are correct"
+}
