@@ -20,6 +20,11 @@ LINT_PACKAGES=(git=git shellcheck=shellcheck npm=npm)
 
 export PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 
+host_architecture() { uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/'; }
+
+# Prints the kernel's name for a Debian architecture.
+processor_of() { sed 's/amd64/x86_64/; s/arm64/aarch64/' <<<"$1"; }
+
 is_installed() { [[ $(dpkg-query -W -f '${db:Status-Abbrev}' "$1" 2>/dev/null) == ii* ]]; }
 
 is_offered() { [[ -n $(apt-cache madison "$1" 2>/dev/null) ]]; }
@@ -165,17 +170,20 @@ find_java() {
         "/usr/lib/jvm, or set JAVA_HOME to one"
 }
 
-# Downloads a JDK into this tree from its vendor or from a mirror (WEIR_JDK_MIRROR), without changing the system.
+# Downloads a JDK into this tree from its vendor or from a mirror (WEIR_JDK_MIRROR), without changing the system. The optional arguments are
+# the architecture, the directory, and the release as a path of the vendor's API.
+# shellcheck disable=SC2120 # runtime.sh passes arguments
 fetch_java() {
-    local vendor=${WEIR_JDK_MIRROR:-https://api.adoptium.net} processor asset sum link archive=$TARGET/jdk.tar.gz
-    case $(uname -m) in
-        x86_64) processor=x64 ;;
-        aarch64) processor=aarch64 ;;
+    local vendor=${WEIR_JDK_MIRROR:-https://api.adoptium.net} home=${2:-$TARGET/jdk} release=${3:-latest/25/hotspot} processor asset sum link
+    local archive=$home.tar.gz
+    case ${1:-$(host_architecture)} in
+        amd64) processor=x64 ;;
+        arm64) processor=aarch64 ;;
         *) return 1 ;;
     esac
     command -v curl >/dev/null || return 1
     say "fetching a JDK 25 from $vendor"
-    asset=$(curl -fsSL "$vendor/v3/assets/latest/25/hotspot?architecture=$processor&image_type=jdk&os=linux&vendor=eclipse" |
+    asset=$(curl -fsSL "$vendor/v3/assets/$release?architecture=$processor&image_type=jdk&os=linux&vendor=eclipse" |
         tr -d ' \n' | grep -o '"package":{[^}]*}' | head -n 1)
     sum=$(sed -n 's/.*"checksum":"\([0-9a-f]\{64\}\)".*/\1/p' <<<"$asset")
     link=$(sed -n 's/.*"link":"\([^"]*\)".*/\1/p' <<<"$asset")
@@ -188,14 +196,14 @@ fetch_java() {
         say "the archive's checksum does not match the vendor's"
         return 1
     fi
-    rm -rf "$TARGET"/jdk{,.new}
-    mkdir "$TARGET/jdk.new"
-    if ! tar -xzf "$archive" -C "$TARGET/jdk.new" --strip-components=1; then
-        rm -rf "$archive" "$TARGET/jdk.new"
+    rm -rf "$home"{,.new}
+    mkdir "$home.new"
+    if ! tar -xzf "$archive" -C "$home.new" --strip-components=1; then
+        rm -rf "$archive" "$home.new"
         say "the JDK could not be unpacked: see tar's errors above"
         return 1
     fi
-    mv "$TARGET/jdk.new" "$TARGET/jdk"
+    mv "$home.new" "$home"
     rm -f "$archive"
     give_back
 }

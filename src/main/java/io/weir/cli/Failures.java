@@ -6,6 +6,7 @@ import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
+import io.weir.linux.LibbpfLibrary;
 import java.util.function.Supplier;
 
 /** Turns the exceptions of other packages into a {@link CommandFailure} with the right exit code. */
@@ -32,6 +33,10 @@ public final class Failures {
             throw new CommandFailure(exitCode(e), String.valueOf(e.getMessage()), e);
         } catch (IllegalStateException e) {
             throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
+        } catch (LinkageError e) {
+            // Class initializers load libbpf, and their errors hide the cause. Loading it again reports the cause.
+            ofKernel(LibbpfLibrary::load);
+            throw e;
         }
     }
 

@@ -16,9 +16,7 @@ import java.lang.invoke.MethodHandles;
 @SuppressWarnings("restricted") // this package exists for native access
 public final class Libbpf {
 
-    private static final String LIBRARY = "libbpf.so.1";
-
-    public static final SymbolLookup SYMBOLS = find();
+    public static final SymbolLookup SYMBOLS = LibbpfLibrary.load();
 
     /** The buffer size for one libbpf message. Most messages are one line, but one can be a whole verifier log. */
     private static final int LINE_BYTES = 1 << 20;
@@ -34,15 +32,6 @@ public final class Libbpf {
     }
 
     private Libbpf() {}
-
-    private static SymbolLookup find() {
-        try {
-            return SymbolLookup.libraryLookup(LIBRARY, Arena.global());
-        } catch (IllegalArgumentException missing) {
-            throw new KernelException(
-                    "loading " + LIBRARY + " (install the package libbpf1)", 0, String.valueOf(missing.getMessage()));
-        }
-    }
 
     private static void catchLog() {
         try {

@@ -34,6 +34,8 @@ public final class WarmUp {
             }
         } catch (IllegalAccessException impossible) {
             throw new AssertionError(impossible);
+        } catch (LinkageError failed) {
+            // For example, libbpf is missing. The main thread fails on the same class, and reports the error.
         }
     }
 }

@@ -1,0 +1,82 @@
+package io.weir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the options of {@code ./weir package}, and its check that the installation tree runs on old systems. */
+class LauncherPackageTest {
+
+    /** {@code library NAME FUNCTION [OPTION…]} builds a shared library that calls a function of the host. */
+    private static final String PRELUDE = """
+            set -euo pipefail; say() { echo "$*"; }; die() { echo "$*"; exit 1; }
+            for file in host build package; do . src/launcher/$file.sh; done
+            unset WEIR_JDK_AMD64 WEIR_JDK_ARM64
+            cd $1
+            ARCHITECTURE=$(host_architecture)
+            library() { $(find_clang) -shared -o $1 -x c - -Wl,--no-as-needed "${@:3}" <<<"int $2(void); int f(void) { return $2(); }"; }
+            """;
+
+    @TempDir
+    private Path directory;
+
+    private String bash(String script) throws Exception {
+        return LauncherTest.run(List.of("bash", "-c", PRELUDE + script, "bash", directory.toString()))
+                .output();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            --format deb,zip | unknown value 'zip' for --format: use one or more of deb,rpm,tarball,image
+            --format         | unknown value '' for --format: use one or more of deb,rpm,tarball,image
+            --arch=amd64,    | unknown value '' for --arch: use one or more of amd64,arm64
+            deb              | unknown argument 'deb': the options are --format, --arch and --train
+            """)
+    void a_wrong_option_is_an_error_that_lists_the_choices(String options, String error) throws Exception {
+        assertThat(bash("run_package " + options)).isEqualTo("package: " + error + "\n");
+    }
+
+    @Test
+    void a_tree_may_need_libelf_zlib_and_its_own_libraries() throws Exception {
+        assertThat(bash("""
+                library libown.so getpid -lelf -lz
+                library program getpid -L. -lown
+                require_portable $PWD
+                needed_glibc $PWD; needed_libraries $PWD
+                """)).isEqualTo("2.28\nlibelf.so.1\nlibz.so.1\n");
+    }
+
+    @Test
+    void a_tree_that_needs_a_newer_glibc_or_another_library_fails_the_build() throws Exception {
+        assertThat(bash("""
+                library new gettid
+                library other getpid -lbpf
+                require_portable $PWD
+                """))
+                .startsWith("new needs glibc 2.30, but the limit is 2.28\nother needs libbpf.so.1\npackage: ");
+    }
+
+    @Test
+    void a_file_for_another_architecture_fails_the_build() throws Exception {
+        assertThat(bash("""
+                library native getpid
+                [[ $ARCHITECTURE == amd64 ]] && ARCHITECTURE=arm64 || ARCHITECTURE=amd64
+                require_portable $PWD
+                """)).startsWith("native is not for a");
+    }
+
+    @Test
+    void a_cached_directory_is_rebuilt_only_if_its_inputs_changed_or_its_last_build_failed() throws Exception {
+        assertThat(bash("""
+                cached part 1 echo first
+                cached part 1 echo unchanged
+                (cached part 2 die failed) || true
+                cached part 1 echo again
+                """)).isEqualTo("first\nfailed\nagain\n");
+    }
+}

@@ -1,0 +1,18 @@
+package io.weir.linux;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LibbpfLibraryTest {
+
+    @Test
+    void a_package_without_its_libbpf_does_not_fall_back_to_the_system_library(@TempDir Path directory) {
+        String missing = directory.resolve("libbpf.so.1").toString();
+        assertThatThrownBy(() -> LibbpfLibrary.load(missing))
+                .isInstanceOf(KernelException.class)
+                .hasMessageContainingAll(missing, "reinstall Weir");
+    }
+}
