@@ -17,9 +17,7 @@ Packager:       %{weir_maintainer}
 
 # Automatic dependencies would offer the private libraries to other packages.
 AutoReqProv:    no
-Requires:       glibc >= 2.28
-Requires:       libelf.so.1()(64bit)
-Requires:       libz.so.1()(64bit)
+Requires:       %{weir_libraries}
 Requires:       bash, coreutils, findutils, grep, iproute, iputils, sed, systemd, util-linux
 Requires(pre):  coreutils, sed
 Requires(post): coreutils, findutils, grep, sed, systemd

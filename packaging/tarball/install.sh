@@ -30,13 +30,14 @@ refuse_if_installed_otherwise() {
 check_requirements() {
     [ "$(uname -m)" = "$processor" ] || die "this tarball is for $processor, but this host is $(uname -m): use the host's tarball"
     glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null || true)
-    printf '%s\n' 'glibc 2.28' "$glibc" | sort --version-sort --check=quiet ||
-        die "this host has ${glibc:-no glibc}: use a system with glibc 2.28 or newer"
+    printf '%s\n' 'glibc @GLIBC@' "$glibc" | sort --version-sort --check=quiet ||
+        die "this host has ${glibc:-no glibc}: use a system with glibc @GLIBC@ or newer"
     missing=
     for program in systemctl systemd-sysusers ip arping; do
         command -v "$program" >/dev/null || missing="$missing $program"
     done
-    for library in libelf.so.1 libz.so.1; do
+    libraries='@LIBRARIES@'
+    for library in $libraries; do
         ldconfig -p | grep -qF "$library " || missing="$missing $library"
     done
     [ -z "$missing" ] || die "this host lacks$missing: install the packages that have them, then run install.sh again"

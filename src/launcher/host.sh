@@ -22,7 +22,7 @@ export PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 
 host_architecture() { uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/'; }
 
-# Prints the kernel's name for a Debian architecture.
+# Prints the name that uname and rpm use for amd64 or arm64.
 processor_of() { sed 's/amd64/x86_64/; s/arm64/aarch64/' <<<"$1"; }
 
 is_installed() { [[ $(dpkg-query -W -f '${db:Status-Abbrev}' "$1" 2>/dev/null) == ii* ]]; }

@@ -19,12 +19,3 @@ with_lifecycle() {
 }
 
 package_maintainer() { last_commit '%an <%ae>' || echo 'Weir <root@localhost>'; }
-
-# Prints the name that rpm and uname use for amd64 or arm64.
-processor_name() {
-    case $1 in
-        amd64) echo x86_64 ;;
-        arm64) echo aarch64 ;;
-        *) die "package: unknown architecture '$1': use amd64 or arm64" ;;
-    esac
-}

@@ -33,6 +33,8 @@ describe_package() {
     control=$(<"$ROOT/packaging/debian/control")
     control=${control/@VERSION@/"$version"}
     control=${control/@ARCHITECTURE@/"$architecture"}
+    control=${control/@GLIBC@/"$(needed_glibc "$root")"}
+    [[ $(needed_libraries "$root") != *libstdc++* ]] || control=${control/zlib1g/zlib1g, libstdc++6}
     control=${control/@MAINTAINER@/"$maintainer"}
     echo "${control/@SIZE@/"$(installed_size "$root")"}" >"$root/DEBIAN/control"
     (cd "$root" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | sort -z | xargs -0 md5sum) >"$root/DEBIAN/md5sums"

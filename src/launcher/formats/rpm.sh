@@ -8,7 +8,7 @@
 # Arguments: the installation tree, which stays unchanged, the version and the architecture.
 build_rpm() {
     local work=$TARGET/package-rpm processor file
-    processor=$(processor_name "$3")
+    processor=$(processor_of "$3")
     file=weir-$2-1.$processor.rpm
     need_packages rpmbuild=rpm
     rm -rf "$work" "$TARGET"/weir-*."$processor.rpm" # scripts find the package by a wildcard
@@ -23,6 +23,7 @@ build_rpm() {
         --define "_rpmdir $TARGET" --define "_rpmfilename $file" --define "_binary_payload w$GZIP_LEVEL.gzdio" \
         --define '_binary_filedigest_algorithm 8' --define '_buildhost reproducible' --define 'use_source_date_epoch_as_buildtime 1' \
         --define "weir_tree $work/tree" --define "weir_files $work/files" --define "weir_version $2" \
+        --define "weir_libraries glibc >= $(needed_glibc "$1") $(needed_libraries "$1" | sed 's/$/()(64bit)/' | xargs)" \
         --define "weir_maintainer $(package_maintainer)" --define "weir_date $(LC_ALL=C date -u -d "@$SOURCE_DATE_EPOCH" '+%a %b %d %Y')" \
         "$work/weir.spec" >"$TARGET/rpmbuild.log" 2>&1 || die "rpmbuild failed: see $TARGET/rpmbuild.log"
     rm -rf "$work"

@@ -9,11 +9,12 @@
 build_tarball() {
     local work=$TARGET/package-tarball name=weir-$2-linux-$3 processor
     local root=$work/$name list=/usr/lib/weir/tarball-files
-    processor=$(processor_name "$3")
+    processor=$(processor_of "$3")
     rm -rf "$work" "$TARGET"/weir-*-linux-"$3.tar.gz" # scripts find the tarball by a wildcard
     mkdir -p "$work"
     cp -a "$1" "$root"
-    with_lifecycle "$ROOT/packaging/tarball/install.sh" | sed "s/@VERSION@/$2/; s/@PROCESSOR@/$processor/" >"$root/install.sh"
+    with_lifecycle "$ROOT/packaging/tarball/install.sh" |
+        sed "s/@VERSION@/$2/; s/@PROCESSOR@/$processor/; s/@GLIBC@/$(needed_glibc "$1")/; s/@LIBRARIES@/$(needed_libraries "$1" | xargs)/" >"$root/install.sh"
     chmod 755 "$root/install.sh"
     cp "$root/install.sh" "$root/usr/lib/weir/" # so that Weir can be removed without the tarball
     # install.sh installs the files in this order. The list itself is first, because it marks even an interrupted installation as the
