@@ -15,6 +15,12 @@ build_image() {
     local work=$TARGET/package-image file=$TARGET/weir-$2-$3.oci.tar base=$TARGET/image-base/$3
     command -v apt-get >/dev/null || die "package: the image is made of Debian packages, so build it on a host with apt"
     need_packages jq=jq
+    local IMAGE_PACKAGES=("${IMAGE_PACKAGES[@]}") IMAGE_SOURCES=() state=$TARGET/debian/$JDK_SUITE-$3
+    if [[ $(needed_glibc "$1") != "$OLDEST_GLIBC" ]]; then # Debian's OpenJDK needs the libraries of its own suite
+        prepare_debian_apt "$JDK_SUITE" "$3" "$state"
+        IMAGE_SOURCES=(-o "Dir::Etc::SourceList=$state/sources.list" -o Dir::Etc::SourceParts=-)
+        IMAGE_PACKAGES+=(libstdc++6)
+    fi
     update_image_base "$base" "$3"
     rm -rf "$work"
     mkdir -p "$work/layout/blobs/sha256"
@@ -63,7 +69,7 @@ update_image_base() {
 # Runs apt-get with this host's sources but with a separate, empty state. Arguments: the state's directory, the architecture, and apt's own.
 image_apt() {
     apt-get -qq --no-install-recommends -o "APT::Architecture=$2" -o "APT::Architectures=$2" -o "APT::Sandbox::User=$(id -un)" \
-        -o "Dir::State=$1" -o "Dir::State::status=$1/status" -o "Dir::Cache=$1" -o Acquire::Languages=none "${@:3}"
+        -o "Dir::State=$1" -o "Dir::State::status=$1/status" -o "Dir::Cache=$1" -o Acquire::Languages=none "${IMAGE_SOURCES[@]}" "${@:3}"
 }
 
 # Unpacks packages without running their scripts, which works for any architecture. Arguments: the new root directory, and the packages.
