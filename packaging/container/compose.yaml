@@ -19,7 +19,7 @@ services:
       - /etc/weir:/etc/weir:ro
       - /var/lib/weir:/var/lib/weir
       - /var/log/weir:/var/log/weir
-      # Weir enables IP forwarding here, because a container's /proc/sys is read-only.
+      # Weir changes kernel settings such as IP forwarding here, because a container's /proc/sys is read-only.
       - /proc/sys/net:/host/proc/sys/net
       # In a pair, this lets `weir doctor` check keepalived's configuration. keepalived needs /run/weir when it starts, so also write
       # the line "d /run/weir" to /etc/tmpfiles.d/weir.conf.

@@ -17,15 +17,17 @@ ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/trixie-podman} SHARED=
 . src/test/machines/download.sh
 trap 'rm -f "$SHARED/slow"; clean_up; rm -rf "$SHARED"' EXIT
 
+# shellcheck disable=SC2034 # download.sh reads it
+LARGE=256 # MB: the download must outlast several container starts on a busy host
 QUADLET=/etc/containers/systemd/weir.container
 WEIR="podman exec weir weir"
 SETUP="podman run --rm --network host -v /etc/weir:/etc/weir -v /etc/keepalived:/etc/keepalived localhost/weir setup --yes"
 
 say() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
-client() { in_machine client curl --silent --fail --max-time "${TIME:-3}" "$@"; }
-serves() { client http://192.0.2.80/ >/dev/null; }
+client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time 600 "$@"; }
+serves() { client --max-time 3 http://192.0.2.80/ >/dev/null; }
 container_id() { in_machine lb-1 podman inspect --format '{{.Id}}' weir; }
-has_vip() { in_machine "$1" ip -brief address | grep -q 192.0.2.80; }
+has_vip() { [[ $(in_machine "$1" ip -brief address) == *192.0.2.80* ]]; }
 compose() { type_on lb-1 "podman compose --file /shared/compose.yaml $*"; }
 
 # Runs a command on a host, and leaves only that command's output for expect_output.
@@ -95,8 +97,6 @@ done
 for directory in /sys/fs/bpf /run/weir /var/lib/weir; do
     refuses_to_start "$directory" "\\,^Volume=$directory,d" "$directory is not mounted"
 done
-on lb-1 'echo 0 >/proc/sys/net/ipv4/conf/eth0/forwarding'
-refuses_to_start /proc/sys/net '\,^Volume=/proc,d' 'add --volume /proc/sys/net'
 
 # Without NET_RAW, Java replaces a ping with a connection to TCP port 7, which this server does not answer.
 in_machine web ip rule add ipproto tcp sport 7 blackhole
@@ -124,6 +124,7 @@ downloaded "Compose took over, and replaced the container"
 
 follow containers 4
 ! serves || fail "the data path still forwards after weir detach"
+refuses_to_start /proc/sys/net '\,^Volume=/proc,d' 'add --volume /proc/sys/net' # only a first attachment changes kernel settings
 on lb-1 'ip address del 192.0.2.80/32 dev eth0; rm -r /etc/weir/*'
 
 boot_container_host lb-2 252

@@ -5,6 +5,7 @@ import io.weir.model.PortRange;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -283,16 +284,10 @@ public final class Sysctls {
     }
 
     private static DataplaneException refused(String path, IOException cause) {
-        String advice = isReadOnly() ? "; in a container, add --volume " + OWN_ROOT + ":" + MOUNTED_ROOT : "";
+        // Java has no exception type for EROFS, but it has subclasses for a missing file and for denied access.
+        boolean mayBeReadOnly = cause.getClass() == FileSystemException.class && ROOT.equals(OWN_ROOT);
+        String advice = mayBeReadOnly ? "; in a container, add --volume " + OWN_ROOT + ":" + MOUNTED_ROOT : "";
         return new DataplaneException(
                 "cannot access the kernel setting " + text(path) + ": " + cause.getMessage() + advice, 0, cause);
-    }
-
-    private static boolean isReadOnly() {
-        try {
-            return Files.getFileStore(ROOT).isReadOnly();
-        } catch (IOException unknown) {
-            return false;
-        }
     }
 }
