@@ -138,6 +138,14 @@ groups:
           summary: "A VIP is missing on {{ $labels.instance }}"
           description: "Clients cannot reach the VIP. weir status shows the VIP and how to fix the problem."
 
+      - alert: WeirAddressHookFailed
+        expr: lb_outages{kind="address_hook_failed"} > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The address hook of {{ $labels.instance }} fails"
+          description: "The VIPs may not be routed to the master. weir status shows the hook's output."
+
       - alert: WeirNoTarget
         expr: lb_outages{kind="no_target"} > 0 unless on (instance) max by (instance, proxy_name) (lb_backend_health) == 0
         for: 30s

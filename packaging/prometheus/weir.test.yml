@@ -23,6 +23,7 @@ tests:
       - {series: 'lb_cluster_refused_total{instance="b", reason="wrong_key"}', values: '0+1x60'}
       - {series: 'lb_events_lost_total{instance="b"}', values: '0+1x60'}
       - {series: 'lb_outages{instance="b", kind="vip_missing"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="address_hook_failed"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="forwarding_off"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="traffic_on_backup"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="role_unknown"}', values: '1x60'}
@@ -49,6 +50,7 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="WeirAccessLogLoss"}', value: 1}
+          - {labels: '{alertname="WeirAddressHookFailed"}', value: 1}
           - {labels: '{alertname="WeirAllTargetsFailed"}', value: 1}
           - {labels: '{alertname="WeirBgpDown"}', value: 1}
           - {labels: '{alertname="WeirStandby"}', value: 1}

@@ -49,6 +49,13 @@ public final class FilePaths {
                     Paths.key(SETTINGS, "commands"),
                     "only the configuration file may name a program: write it there and run 'weir reload'");
         }
+        // The hook is called with arguments that the program of a health check or a notification does not expect.
+        Optional<String> hook = wanted.settings().addressHook();
+        if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
+            errors.put(
+                    Paths.key(SETTINGS, "address-hook"),
+                    "only the configuration file may name the address hook: write it there and run 'weir reload'");
+        }
         return errors;
     }
 

@@ -56,6 +56,16 @@ public final class PoolRules {
         return found;
     }
 
+    /** Returns why the settings' {@code :address-hook} cannot be used. */
+    public Optional<String> addressHookError() {
+        return settings.addressHook()
+                .flatMap(name -> settings.bgp().enabled()
+                        ? Optional.of(
+                                "with :bgp every node gets traffic for the VIPs, but the hook routes them to one node:"
+                                        + " remove :address-hook or :bgp")
+                        : unknown(name));
+    }
+
     private Optional<String> persistence(Proxy proxy, StoredPersistence stored) {
         if (!proxy.sniRoutes().isEmpty()) {
             return Optional.of(

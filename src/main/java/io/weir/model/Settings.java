@@ -156,8 +156,9 @@ public record Settings(
             List<Cidr> sourceNetworks,
             Bgp bgp,
             Map<String, List<String>> commands,
-            boolean revisions) {
-        static final Hidden NONE = new Hidden(List.of(), List.of(), Bgp.DEFAULT, Map.of(), false);
+            boolean revisions,
+            Optional<String> addressHook) {
+        static final Hidden NONE = new Hidden(List.of(), List.of(), Bgp.DEFAULT, Map.of(), false, Optional.empty());
     }
 
     private Hidden hidden() {
@@ -176,7 +177,9 @@ public record Settings(
      */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
-        return with(control, new Hidden(List.copyOf(addresses), sourceNetworks(), bgp(), commands(), revisions()));
+        return with(
+                control,
+                new Hidden(List.copyOf(addresses), sourceNetworks(), bgp(), commands(), revisions(), addressHook()));
     }
 
     /**
@@ -194,7 +197,9 @@ public record Settings(
      */
     public Settings withSourceNetworks(List<Cidr> networks) {
         SourceNetworks.check(networks);
-        return with(control, new Hidden(sourceAddresses(), List.copyOf(networks), bgp(), commands(), revisions()));
+        return with(
+                control,
+                new Hidden(sourceAddresses(), List.copyOf(networks), bgp(), commands(), revisions(), addressHook()));
     }
 
     public boolean isInSourceNetwork(IpAddress address) {
@@ -206,16 +211,20 @@ public record Settings(
     }
 
     public Settings withBgp(Bgp other) {
-        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), other, commands(), revisions()));
+        return with(
+                control,
+                new Hidden(sourceAddresses(), sourceNetworks(), other, commands(), revisions(), addressHook()));
     }
 
-    /** Returns the command lines that health checks and notifications may run, keyed by name. */
+    /** Returns the command lines that health checks, notifications and the address hook may run, keyed by name. */
     public Map<String, List<String>> commands() {
         return hidden().commands();
     }
 
     public Settings withCommands(Map<String, List<String>> other) {
-        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), Map.copyOf(other), revisions()));
+        return with(
+                control,
+                new Hidden(sourceAddresses(), sourceNetworks(), bgp(), Map.copyOf(other), revisions(), addressHook()));
     }
 
     /** Whether the cluster replicates the proxies and the cluster-wide settings as numbered versions (revisions). */
@@ -224,7 +233,16 @@ public record Settings(
     }
 
     public Settings withRevisions(boolean kept) {
-        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), kept));
+        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), kept, addressHook()));
+    }
+
+    /** Returns the name of the command that routes the VIPs and source addresses to the master, if there is one. */
+    public Optional<String> addressHook() {
+        return hidden().addressHook();
+    }
+
+    public Settings withAddressHook(Optional<String> name) {
+        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), revisions(), name));
     }
 
     private Settings with(ControlPlane plain, Hidden hidden) {

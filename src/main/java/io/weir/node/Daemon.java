@@ -140,7 +140,8 @@ public final class Daemon implements Configurations, AutoCloseable {
 
     static void recordConfigProblems(List<Outage> outages, LineFile file) {
         Set<Outage.Kind> kinds = EnumSet.range(Outage.Kind.CONFIG_DIFFERS, Outage.Kind.REVISION_FORK);
-        kinds.addAll(List.of(Outage.Kind.DISCOVERY_FAILED, Outage.Kind.TARGETS_DIFFER));
+        kinds.addAll(
+                List.of(Outage.Kind.DISCOVERY_FAILED, Outage.Kind.TARGETS_DIFFER, Outage.Kind.ADDRESS_HOOK_FAILED));
         List<String> lines = outages.stream()
                 .filter(outage -> kinds.contains(outage.kind()))
                 .map(Outage::text)

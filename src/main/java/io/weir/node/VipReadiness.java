@@ -8,6 +8,8 @@ import io.weir.model.BgpStatus;
 import io.weir.model.Outage;
 import io.weir.node.bgp.Announcements;
 import io.weir.node.bgp.Announcer;
+import io.weir.node.cloud.AddressHook;
+import io.weir.node.cloud.MasterAddresses;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.ReadyFile;
@@ -32,7 +34,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether this node may hold the VIPs. Also implements standby, in which the node hands its VIPs to a peer.
- * keepalived reads the decision from the {@link ReadyFile}, and BIRD gets it from the {@link Announcer}.
+ * keepalived reads the decision from the {@link ReadyFile}, and BIRD gets it from the {@link Announcer}. In a
+ * cloud, the {@link AddressHook} follows keepalived's decision.
  */
 final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
@@ -47,6 +50,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     private final Path pinPath;
     private final StandbyFile file;
     private final Announcer announcer;
+    private final AddressHook hook;
     private final Scheduler scheduler = new Scheduler();
     private volatile Optional<ReadyFile> ready = Optional.empty();
 
@@ -61,9 +65,17 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         this.file = StandbyFile.of(pinPath);
         this.isStandby = file.exists();
         this.announcer = new Announcer(pinPath, node::status, this::unready);
+        MasterAddresses owned = new MasterAddresses(
+                node::vipRoles,
+                HeldVips::hasVrrpSocket,
+                HostAddresses::read,
+                this::nodeAddresses,
+                System.currentTimeMillis());
+        this.hook = new AddressHook(() -> node.status().desired().filter(_ -> !isStandby), owned);
         node.clusterService.ifPresent(peers -> peers.reportOutWhen(this::isOut));
         node.metrics().addBgp(announcer::status);
         node.outages()
+                .addSingle(Outage.Kind.ADDRESS_HOOK_FAILED, hook::failure)
                 .add(Outage.Kind.BGP_DOWN, () -> announcer.status().outages())
                 .add(
                         Outage.Kind.STANDBY,
@@ -76,6 +88,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         ready = Optional.of(new ReadyFile(
                 pinPath, node::status, this::starting, () -> standby().or(this::cannotForward)));
         announcer.start(scheduler);
+        scheduler.loop("address-hook", hook::callIfDue);
         node.outages().poll();
     }
 

@@ -15,6 +15,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** Runs a program from the setting {@code :commands}, with no shell, no input and no inherited environment. */
@@ -23,6 +24,7 @@ public final class Program {
     private static final String RUN_VARIABLE = "WEIR_RUN";
     private static final int MAX_OUTPUT = 200;
     private static final Duration OUTPUT_TIME = Duration.ofMillis(100);
+    private static final Duration CANCEL_POLL = Duration.ofMillis(200);
 
     private Program() {}
 
@@ -55,6 +57,17 @@ public final class Program {
     public static Outcome run(
             List<String> words, Map<String, String> environment, Duration timeout, ProcessReaper reaper)
             throws IOException, InterruptedException {
+        return run(words, environment, timeout, reaper, () -> false);
+    }
+
+    /** Runs a program, and kills it as at its timeout once {@code isCancelled} returns true. */
+    public static Outcome run(
+            List<String> words,
+            Map<String, String> environment,
+            Duration timeout,
+            ProcessReaper reaper,
+            BooleanSupplier isCancelled)
+            throws IOException, InterruptedException {
         if (!Files.isExecutable(Path.of(words.getFirst()))) {
             throw new IOException(words.getFirst() + " is missing, or this user may not run it");
         }
@@ -74,7 +87,7 @@ public final class Program {
             CompletableFuture<String> output = new CompletableFuture<>();
             // Use a platform thread, because reading a pipe would block a virtual thread's carrier thread.
             Thread.ofPlatform().name("weir-command").daemon().start(() -> read(process.getInputStream(), output));
-            hasEnded = process.waitFor(timeout);
+            hasEnded = awaitEnd(process, timeout, isCancelled);
             return new Outcome(
                     hasEnded ? OptionalInt.of(process.exitValue()) : OptionalInt.empty(),
                     output.completeOnTimeout("", OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
@@ -85,16 +98,30 @@ public final class Program {
         }
     }
 
+    private static boolean awaitEnd(Process process, Duration timeout, BooleanSupplier isCancelled)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        for (long left = timeout.toNanos(); left > 0; left = deadline - System.nanoTime()) {
+            if (process.waitFor(Math.min(left, CANCEL_POLL.toNanos()), TimeUnit.NANOSECONDS)) {
+                return true;
+            }
+            if (isCancelled.getAsBoolean()) {
+                break;
+            }
+        }
+        return false;
+    }
+
     /** Captures the first line and discards the rest, so that the program never blocks on a full pipe. */
     private static void read(InputStream in, CompletableFuture<String> first) {
         try (in) {
             StringBuilder line = new StringBuilder();
             for (int next = in.read();
-                    next >= 0 && line.length() < MAX_OUTPUT && (next != '\n' || line.isEmpty());
+                    next >= 0 && line.length() <= MAX_OUTPUT && (next != '\n' || line.isEmpty());
                     next = in.read()) {
                 line.append((char) next);
             }
-            first.complete(SendExpect.printable(line));
+            first.complete(SendExpect.printable(line, MAX_OUTPUT));
             in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException killed) {
             first.complete("");

@@ -136,8 +136,12 @@ final class SendExpect {
 
     /** The start of a target's response, made safe for logs and terminals. */
     static String printable(CharSequence bytes) {
+        return printable(bytes, QUOTED);
+    }
+
+    static String printable(CharSequence bytes, int maxLength) {
         String line = bytes.toString().strip().lines().findFirst().orElse("").replaceAll("[^\\x20-\\x7e]", ".");
-        return line.length() > QUOTED ? line.substring(0, QUOTED) + "…" : line;
+        return line.length() > maxLength ? line.substring(0, maxLength) + "…" : line;
     }
 
     static String bigEndian(int number, int bytes) {

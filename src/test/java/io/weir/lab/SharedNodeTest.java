@@ -63,6 +63,13 @@ class SharedNodeTest {
     }
 
     @Nested
+    class AddressHook extends AddressHookCases {
+        AddressHook() {
+            super(shared);
+        }
+    }
+
+    @Nested
     class Circuits extends CircuitCases {
         Circuits() {
             super(shared);

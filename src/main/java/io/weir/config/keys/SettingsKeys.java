@@ -88,6 +88,10 @@ public final class SettingsKeys {
                                 "none",
                                 all -> Optional.of(all.commands()).filter(some -> !some.isEmpty()))
                         .orElse(Map.of()))
+                .withAddressHook(keys.key(
+                                "address-hook",
+                                "name of the program in `:commands` that routes the VIPs and source addresses to the master")
+                        .maybe(CommonKinds.NAME, "none", Settings::addressHook))
                 .withRevisions(atStart.key("revisions", "keep a versioned configuration that all nodes share")
                         .optional(Kind.flag(), Settings::revisions)));
     }

@@ -31,6 +31,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
         proxies.forEach((index, proxy) -> rules.violations(proxy)
                 .forEach(found ->
                         contradictions.refuse(Paths.key(Paths.item("proxies", index), found.key()), found.text())));
+        rules.addressHookError().ifPresent(why -> contradictions.refuse("settings.address-hook", why));
         contradictions.endpoints(
                 settings.control().metrics(), settings.control().adminApi());
     }

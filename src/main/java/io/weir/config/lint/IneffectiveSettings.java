@@ -65,6 +65,7 @@ public final class IneffectiveSettings {
         found.forEachProxy(found::sourceKeys);
         found.commonSourceAddresses();
         found.sourceNetworks();
+        found.forEachProxy(found::addressHook);
         found.forEachProxy(found::localClients);
         found.forEachProxy(found::poolKeys);
         found.origins();
@@ -264,6 +265,13 @@ public final class IneffectiveSettings {
             warn("settings.source-networks", "does nothing without :bgp {:enabled true}");
         } else if (!desired.proxies().isEmpty() && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
             warn("settings.source-networks", "does nothing without :mode :full-nat or :hairpin true");
+        }
+    }
+
+    private void addressHook(String path, Proxy proxy) {
+        if (desired.settings().addressHook().isPresent()
+                && proxy.listen().addresses().isEmpty()) {
+            warn(path + ".listen", "names no VIP, so :address-hook moves none for this proxy: write its :address");
         }
     }
 

@@ -118,6 +118,9 @@ final class ConfigValidation {
                 .filter(before -> before.settings() == desired.settings())
                 .isPresent();
         PoolRules rules = new PoolRules(desired.settings());
+        rules.addressHookError().ifPresent(why -> {
+            throw new RefusedException(Reason.UNSUPPORTED, ":address-hook: " + why);
+        });
         for (Proxy proxy : desired.proxies()) {
             if (!hasSameSettings || isFresh.test(proxy) || PoolRules.dependsOnOthers(proxy)) {
                 rules.violations(proxy).stream().findFirst().ifPresent(found -> {

@@ -5,6 +5,7 @@ import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.linux.files.LineFile;
 import io.weir.model.Desired;
+import io.weir.model.IpAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -52,17 +53,23 @@ public final class VipFile {
         host.networks()
                 .removeIf(network ->
                         network.prefixLength() == network.address().family().bits());
-        return desired.proxies().stream()
-                .flatMap(proxy -> Stream.concat(
-                        proxy.listen().addresses().stream(), proxy.sourceAddresses(desired.settings()).stream()))
-                .distinct()
-                .sorted()
-                .filter(address -> !nodes.contains(address.toString()) && !address.isLinkLocal())
+        return floating(desired, nodes)
                 .flatMap(address ->
                         host
                                 .linkOf(address)
                                 .map(link -> address + "/" + address.family().bits() + " " + link)
                                 .stream())
                 .toList();
+    }
+
+    /** Returns the VIPs and source addresses that can move between hosts, in order. {@code nodes} never move. */
+    public static Stream<IpAddress> floating(Desired desired, Set<String> nodes) {
+        return desired.proxies().stream()
+                .flatMap(proxy -> Stream.concat(
+                        proxy.listen().addresses().stream(), proxy.sourceAddresses(desired.settings()).stream()))
+                .distinct()
+                .sorted()
+                .filter(address ->
+                        !nodes.contains(address.toString()) && !address.isLinkLocal() && !address.isLoopback());
     }
 }

@@ -5,6 +5,7 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
+import io.weir.model.Settings;
 import io.weir.node.host.HostAddresses;
 import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
@@ -61,13 +62,15 @@ public final class BackupTraffic {
         watched = foreign.keySet();
         lastTraffic.keySet().retainAll(new HashSet<>(foreign.values()));
         lastTraffic.values().removeIf(last -> Math.abs(now - last) >= QUIET_MS);
+        String cause = snapshot.settings().flatMap(Settings::addressHook).isPresent()
+                ? "the master's address hook has not moved the VIP; see 'weir status' on the master"
+                : "neighbours have kept its MAC address; set garp_master_refresh in keepalived's file on each node";
         return lastTraffic.keySet().stream()
                 .map(vip -> new Outage(
                         Kind.TRAFFIC_ON_BACKUP,
                         vip.toString(),
-                        "this backup carries traffic of the VIP " + vip
-                                + ", which would stop if this node stopped: neighbours have"
-                                + " kept its MAC address; set garp_master_refresh in keepalived's file on each node"))
+                        "this backup carries traffic of the VIP " + vip + ", which would stop if this node stopped: "
+                                + cause))
                 .toList();
     }
 

@@ -16,6 +16,7 @@ const OUTAGES = {
   forwarding_off: 'Forwarding is switched off',
   program_refused: 'The kernel refuses a program',
   no_source_port: 'Source ports have run out',
+  address_hook_failed: 'The address hook fails',
   bgp_down: 'A BGP session is down',
   standby: 'This node is in standby',
   traffic_on_backup: 'This backup carries traffic',

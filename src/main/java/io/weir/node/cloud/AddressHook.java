@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.cloud;
+
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.node.cloud.HookSchedule.Call;
+import io.weir.probe.ProcessReaper;
+import io.weir.probe.Program;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Calls the program of {@code :address-hook} as {@link HookSchedule} says. One thread makes all calls. */
+public final class AddressHook {
+
+    private static final Logger LOG = LoggerFactory.getLogger(AddressHook.class);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    private final Supplier<Optional<Desired>> configuration;
+    private final MasterAddresses owned;
+    private Optional<Job> current = Optional.empty();
+    private HookSchedule schedule = new HookSchedule(now());
+    private volatile Optional<String> failure = Optional.empty();
+
+    /** A command from {@code :commands}, and the addresses that it must route to this host. */
+    private record Job(String name, List<String> command, List<String> addresses) {
+
+        List<String> words(Call call) {
+            return Stream.of(command, List.of(call.word()), addresses)
+                    .flatMap(List::stream)
+                    .toList();
+        }
+
+        String addressesText() {
+            return String.join(" ", addresses);
+        }
+    }
+
+    /** @param configuration supplies the active configuration; empty while this node must not take addresses */
+    public AddressHook(Supplier<Optional<Desired>> configuration, MasterAddresses owned) {
+        this.configuration = configuration;
+        this.owned = owned;
+    }
+
+    /** Returns the message of the outage, while the hook fails. */
+    public Optional<String> failure() {
+        return failure;
+    }
+
+    /** Makes the next call, or sleeps briefly if none is due. */
+    public void callIfDue() throws InterruptedException {
+        Optional<Job> wanted = wanted();
+        if (!wanted.equals(current)) {
+            current = wanted;
+            schedule = new HookSchedule(now());
+            failure = Optional.empty();
+        }
+        Optional<Call> call = schedule.due(now());
+        if (wanted.isEmpty() || call.isEmpty()) {
+            Thread.sleep(POLL_INTERVAL);
+            return;
+        }
+        Job job = wanted.get();
+        if (call.get() == Call.TAKE) {
+            LOG.info("address hook {}: take {}", job.name(), job.addressesText());
+        }
+        schedule.ended(run(job, call.get()), now());
+        // The message has no arguments of the command, because they may be secret.
+        failure = schedule.failure()
+                .map(why -> "the address hook " + job.name() + " cannot confirm that the network routes "
+                        + job.addressesText() + " to this host: " + why
+                        + "; check the hook's credentials and permissions, and that the provider's API is reachable");
+    }
+
+    private Optional<Job> wanted() {
+        return configuration
+                .get()
+                .flatMap(desired -> desired.settings()
+                        .addressHook()
+                        .map(name -> new Job(
+                                name,
+                                desired.settings().commands().getOrDefault(name, List.of()),
+                                owned.of(desired).stream()
+                                        .map(IpAddress::toString)
+                                        .toList())))
+                .filter(job -> !job.addresses().isEmpty());
+    }
+
+    /**
+     * Runs one call, and returns its error. The call is killed as soon as this node loses one of its addresses, so that
+     * it does not compete with the new master. Closing the reaper kills its children before the next call starts.
+     */
+    private Optional<String> run(Job job, Call call) throws InterruptedException {
+        try (ProcessReaper reaper = new ProcessReaper()) {
+            Program.Outcome outcome = Program.run(job.words(call), Map.of(), TIMEOUT, reaper, () -> !isWanted(job));
+            return Optional.of(outcome.text()).filter(_ -> !outcome.isSuccess());
+        } catch (IOException unstarted) {
+            return Optional.of(String.valueOf(unstarted.getMessage()));
+        }
+    }
+
+    private boolean isWanted(Job job) {
+        return wanted().filter(now ->
+                        now.command().equals(job.command()) && now.addresses().containsAll(job.addresses()))
+                .isPresent();
+    }
+
+    private static long now() {
+        return System.nanoTime() / 1_000_000;
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.cloud;
+
+import io.weir.model.ControlPlane;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.node.host.HostAddresses;
+import io.weir.node.host.VipFile;
+import io.weir.policy.VipRole;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Selects the VIPs and source addresses of which this node is the master.
+ *
+ * <ul>
+ * <li>A single node, or the master of all VRRP instances: all of them. A routed VIP need not be on an interface.
+ * <li>The master of some instances, or a node with a peer but without {@code :vrrp-notify-fifo}: those that are on this
+ *     host's interfaces.
+ * <li>Any other node: none.
+ * </ul>
+ */
+public final class MasterAddresses {
+
+    private final Supplier<Map<String, VipRole>> roles;
+    private final BooleanSupplier hasVrrpSocket;
+    private final Supplier<HostAddresses> host;
+    private final Supplier<Set<String>> nodes;
+    private final long started;
+
+    /** Whether a VRRP daemon was ever seen. If so, this host has a peer even after the daemon stops. */
+    private boolean hasSeenVrrp;
+
+    /**
+     * @param hasVrrpSocket whether a VRRP daemon runs on this host
+     * @param nodes supplies the fixed addresses of the cluster's nodes, which never move
+     * @param started the current time, in milliseconds since 1970
+     */
+    public MasterAddresses(
+            Supplier<Map<String, VipRole>> roles,
+            BooleanSupplier hasVrrpSocket,
+            Supplier<HostAddresses> host,
+            Supplier<Set<String>> nodes,
+            long started) {
+        this.started = started;
+        this.roles = roles;
+        this.hasVrrpSocket = hasVrrpSocket;
+        this.host = host;
+        this.nodes = nodes;
+    }
+
+    List<IpAddress> of(Desired desired) {
+        ControlPlane control = desired.settings().control();
+        boolean isVrrpRunning = hasVrrpSocket.getAsBoolean();
+        hasSeenVrrp |= isVrrpRunning;
+        // A keepalived that was killed leaves its role and its addresses behind, while the peer becomes the master.
+        if (hasSeenVrrp && !isVrrpRunning) {
+            return List.of();
+        }
+        if (control.vrrpNotifyFifo().isEmpty()) {
+            return select(desired, !hasSeenVrrp && !control.cluster().enabled());
+        }
+        Collection<VipRole> all = roles.get().values();
+        // A role that an earlier process stored counts only while keepalived runs, for the same reason.
+        long masters = all.stream()
+                .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
+                .count();
+        return masters == 0 ? List.of() : select(desired, masters == all.size());
+    }
+
+    private List<IpAddress> select(Desired desired, boolean ownsAll) {
+        Stream<IpAddress> floating = VipFile.floating(desired, nodes.get());
+        return (ownsAll ? floating : floating.filter(host.get()::has)).toList();
+    }
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the {@code :address-hook} of a running node, with a script that keeps the state of a cloud in files. */
+abstract class AddressHookCases {
+
+    private static final String SCRIPT = """
+            cd "$(dirname "$0")"
+            action=$1
+            shift
+            [ ! -e hang ] || { echo $$ >pid.new; mv pid.new pid; exec sleep 600; }
+            [ ! -e refuse ] || { echo "the token has expired" >&2; exit 7; }
+            [ "$action" = status ] || echo "$*" >routed
+            [ "$(cat routed)" = "$*" ]
+            """;
+
+    private final ControlSite shared;
+    private final Host host;
+    private final Path cloud;
+
+    AddressHookCases(ControlSite shared) {
+        this.shared = shared;
+        this.host = shared.site().balancer();
+        this.cloud = host.lab().file("cloud");
+    }
+
+    @BeforeEach
+    void writeScript() {
+        host.run("mkdir " + cloud);
+        host.lab().write("cloud/hook", SCRIPT);
+        inCloud("touch routed");
+    }
+
+    @AfterEach
+    void removeHook() {
+        shared.withNewService(1, "", "");
+        host.run("rm -r " + cloud);
+    }
+
+    private String inCloud(String command) {
+        return host.run("cd " + cloud + "; " + command).strip();
+    }
+
+    private void reload(String proxy, String settings) {
+        shared.withNewService(
+                1,
+                proxy,
+                ":commands {\"cloud\" [\"/bin/sh\" \"%s/hook\"]} :address-hook \"cloud\" %s"
+                        .formatted(cloud, settings));
+    }
+
+    private void awaitRouted(String addresses) {
+        Await.until(
+                "the hook has taken " + addresses, () -> inCloud("cat routed").equals(addresses));
+    }
+
+    private List<String> failures() {
+        return shared.console()
+                .get("status")
+                .path("outages")
+                .valueStream()
+                .filter(outage -> outage.path("kind").asText().equals("address_hook_failed"))
+                .map(outage -> outage.path("message").asText())
+                .toList();
+    }
+
+    @Test
+    void a_single_node_reports_a_failing_hook_and_takes_the_addresses_that_a_reload_adds() {
+        inCloud("touch refuse");
+        reload("", "");
+        Await.until("the failure is reported", () -> !failures().isEmpty());
+        assertThat(failures().getFirst()).contains(Site.VIP_V4, "exit code 7: the token has expired");
+
+        inCloud("rm refuse");
+        reload(":mode :full-nat :source-addresses [\"10.0.0.81\" \"2001:db8:1::81\"]", "");
+        awaitRouted("10.0.0.81 " + Site.VIP_V4 + " 2001:db8:1::81");
+        Await.until("the outage is over", () -> failures().isEmpty());
+    }
+
+    @Test
+    void a_call_in_flight_is_killed_when_the_master_becomes_the_backup() {
+        inCloud("mkfifo -m 600 vrrp; touch hang");
+        reload("", ":vrrp-notify-fifo \"%s/vrrp\"".formatted(cloud));
+        report("MASTER");
+        Await.until("the hook runs", () -> Files.exists(cloud.resolve("pid")));
+        ProcessHandle call =
+                ProcessHandle.of(Long.parseLong(inCloud("cat pid"))).orElseThrow();
+
+        inCloud("rm hang");
+        report("BACKUP");
+        Await.until("the call has ended", () -> !call.isAlive());
+        assertThat(inCloud("cat routed")).isEmpty();
+
+        report("MASTER");
+        awaitRouted(Site.VIP_V4);
+    }
+
+    private void report(String role) {
+        inCloud("echo 'INSTANCE \"clients\" " + role + " 100' >vrrp");
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.cloud;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.node.cloud.HookSchedule.Call;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class HookScheduleTest {
+
+    private final HookSchedule schedule = new HookSchedule(0);
+    private long second;
+
+    private boolean isHere;
+    private boolean isApiUp = true;
+    private boolean takeHasEffect = true;
+
+    /** Runs the schedule against a simulated cloud until a time in seconds. Returns each call with its time. */
+    private List<String> runUntil(long end) {
+        List<String> calls = new ArrayList<>();
+        for (; second <= end; second++) {
+            long now = second * 1_000;
+            for (Optional<Call> call = schedule.due(now); call.isPresent(); call = schedule.due(now)) {
+                calls.add(call.get().word() + " " + second);
+                schedule.ended(answer(call.get()), now);
+            }
+        }
+        return calls;
+    }
+
+    private Optional<String> answer(Call call) {
+        if (!isApiUp) {
+            return Optional.of("API down");
+        }
+        isHere |= call == Call.TAKE && takeHasEffect;
+        return call == Call.TAKE || isHere ? Optional.empty() : Optional.of("elsewhere");
+    }
+
+    @Test
+    void a_new_master_takes_the_addresses_at_once_and_then_checks_at_growing_intervals() {
+        assertThat(runUntil(0)).containsExactly("status 0", "take 0");
+        assertThat(schedule.failure()).isEmpty();
+        assertThat(runUntil(35))
+                .containsExactly("status 1", "status 3", "status 7", "status 15", "status 25", "status 35");
+    }
+
+    @Test
+    void addresses_that_are_already_routed_here_are_not_taken() {
+        isHere = true;
+        assertThat(runUntil(60)).isNotEmpty().allMatch(call -> call.startsWith("status"));
+    }
+
+    @Test
+    void a_late_take_of_the_previous_master_is_undone_by_an_early_check() {
+        runUntil(1);
+        isHere = false;
+        assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
+        assertThat(schedule.failure()).isEmpty();
+    }
+
+    @Test
+    void addresses_that_stay_with_the_loser_of_a_split_come_back_at_the_next_periodic_check() {
+        runUntil(95);
+        isHere = false;
+        assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
+    }
+
+    @Test
+    void a_failing_api_is_retried_with_backoff_and_reported_until_status_succeeds() {
+        isApiUp = false;
+        assertThat(runUntil(35))
+                .filteredOn(call -> call.startsWith("take"))
+                .containsExactly("take 0", "take 1", "take 3", "take 7", "take 15", "take 25", "take 35");
+        assertThat(schedule.failure()).contains("'take' fails (API down)");
+
+        isApiUp = true;
+        assertThat(runUntil(45)).containsExactly("status 45", "take 45");
+        assertThat(schedule.failure()).isPresent();
+        assertThat(runUntil(46)).containsExactly("status 46");
+        assertThat(schedule.failure()).isEmpty();
+    }
+
+    @Test
+    void a_take_that_succeeds_without_effect_is_a_failure_and_is_repeated_with_backoff() {
+        takeHasEffect = false;
+        assertThat(runUntil(25))
+                .filteredOn(call -> call.startsWith("take"))
+                .containsExactly("take 0", "take 1", "take 3", "take 7", "take 15", "take 25");
+        assertThat(schedule.failure()).contains("'status' fails after a successful 'take' (elsewhere)");
+    }
+}
