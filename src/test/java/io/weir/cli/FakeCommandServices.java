@@ -208,9 +208,16 @@ public final class FakeCommandServices implements CommandServices {
         }
     }
 
+    public boolean isVirtualMachine;
+
     @Override
     public Network network() {
         return new Network() {
+            @Override
+            public boolean isVirtualMachine() {
+                return isVirtualMachine;
+            }
+
             @Override
             public String hostName() {
                 return "lb-1";

@@ -134,6 +134,9 @@ final class SetupCommand extends Subcommand {
     @Mixin
     private final BgpOptions bgp = new BgpOptions();
 
+    @Mixin
+    private final CloudOptions cloud = new CloudOptions();
+
     @Option(
             names = "--etc",
             paramLabel = "DIR",
@@ -163,6 +166,7 @@ final class SetupCommand extends Subcommand {
         Setup setup = setup();
         SetupFiles files = new SetupFiles(etc, setup);
         files.requireValid(services());
+        setup.timerAdvice().ifPresent(out()::println);
         return write(files, nextSteps(setup, true));
     }
 
@@ -175,7 +179,8 @@ final class SetupCommand extends Subcommand {
                                 unicast,
                                 mode(),
                                 BgpOptions.addresses(sources),
-                                bgp.peering(peers.stream().skip(1).toList(), sources)),
+                                bgp.peering(peers.stream().skip(1).toList(), sources),
+                                cloud.cloud()),
                         options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services()));
         return shared ? setup.shared() : setup;

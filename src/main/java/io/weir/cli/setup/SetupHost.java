@@ -35,6 +35,11 @@ public final class SetupHost implements Network {
     }
 
     @Override
+    public boolean isVirtualMachine() {
+        return run(List.of("systemd-detect-virt", "--quiet", "--vm")).isEmpty();
+    }
+
+    @Override
     public List<Held> addresses() {
         return HostAddresses.held().stream()
                 .filter(held -> !held.address().isLoopback() && !held.address().isLinkLocal())

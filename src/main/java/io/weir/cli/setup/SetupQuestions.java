@@ -90,7 +90,12 @@ public final class SetupQuestions {
 
     /** The options of {@code weir setup} that can only be given on the command line, not at a prompt. */
     public record FixedOptions(
-            String name, boolean unicast, Mode mode, List<String> sources, Optional<SetupRequest.Peering> peering) {}
+            String name,
+            boolean unicast,
+            Mode mode,
+            List<String> sources,
+            Optional<SetupRequest.Peering> peering,
+            SetupRequest.Cloud cloud) {}
 
     public SetupQuestions(
             CommandServices services, PrintWriter out, FixedOptions fixed, Map<Part, List<String>> options) {
@@ -119,6 +124,7 @@ public final class SetupQuestions {
             if (peer().isPresent()
                     && fixed.peering().isEmpty()
                     && fixed.mode() == Mode.NAT
+                    && fixed.cloud().addressHook().isEmpty()
                     && words(Part.GATEWAYS).isEmpty()) {
                 ask(Part.GATEWAYS);
             }
@@ -236,7 +242,8 @@ public final class SetupQuestions {
                 fixed.unicast(),
                 fixed.mode(),
                 sources(),
-                fixed.peering());
+                fixed.peering(),
+                fixed.cloud());
     }
 
     private List<IpAddress> sources() {

@@ -41,6 +41,7 @@ final class ConfigurationDraft {
                                 + ownSources(request, place)
                                 + sourceNetworks(request)
                                 + vipKeys(request)
+                                + addressHook(request)
                                 + cluster(request, place, options));
     }
 
@@ -190,6 +191,13 @@ final class ConfigurationDraft {
             return "\n  ;; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";
         }
         return request.peering().isPresent() ? "\n  :bgp {:enabled true}" : "";
+    }
+
+    private static String addressHook(SetupRequest request) {
+        return request.cloud()
+                .addressHook()
+                .map(program -> "\n  :commands {\"cloud\" [\"" + program + "\"]}\n  :address-hook \"cloud\"")
+                .orElse("");
     }
 
     private static String cluster(SetupRequest request, InterfacePlacement place, String options) {

@@ -127,6 +127,7 @@ record InterfacePlacement(
                 sources.put(
                         source,
                         inNetworkOf(source, network)
+                                .or(() -> routedByHook(source, request, network))
                                 .orElseThrow(() -> new SetupException("the source address " + source
                                         + " is not in any network of this host: name a free address in the backends' network"
                                         + (request.peering().isPresent()
@@ -135,6 +136,16 @@ record InterfacePlacement(
             }
         }
         return sources;
+    }
+
+    /** Places a source address by the route to it. Some clouds give each host a /32, so no subnet contains it. */
+    private static Optional<Held> routedByHook(IpAddress source, SetupRequest request, Network network) {
+        return request.cloud()
+                .addressHook()
+                .flatMap(_ -> network.addresses().stream()
+                        .filter(held -> held.address().equals(source))
+                        .findFirst()
+                        .or(() -> network.interfaceTo(source).map(name -> new Held(name, source, Cidr.of(source)))));
     }
 
     /**

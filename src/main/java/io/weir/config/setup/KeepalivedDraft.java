@@ -69,7 +69,8 @@ final class KeepalivedDraft {
         // The VRRP sync group normally tracks the health script weir_ready. Without gateway addresses, there is only
         // one VRRP instance and so no sync group. In that case, the instance itself must track the script.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
-        String plain = instance("clients", clients, priority, vips, unicast);
+        String interval = request.cloud().hasVmTimers() ? "1" : "0.05";
+        String plain = instance("clients", clients, priority, interval, vips, unicast);
         String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))
                 + Stream.of("master", "backup", "fault", "stop")
                         .filter(_ -> isShared)
@@ -85,7 +86,12 @@ final class KeepalivedDraft {
                 + first
                 + "\n# The backends' default gateway: answers must come back through the node that has the connection.\n"
                 + instance(
-                        "backends", backends == clients ? backends % 255 + 1 : backends, priority, gateways, unicast);
+                        "backends",
+                        backends == clients ? backends % 255 + 1 : backends,
+                        priority,
+                        interval,
+                        gateways,
+                        unicast);
     }
 
     /** The interface and prefix length with which keepalived adds an address. */
@@ -113,7 +119,12 @@ final class KeepalivedDraft {
 
     /** Formats a VRRP instance. Addresses outside the instance's address family go into virtual_ipaddress_excluded. */
     private static String instance(
-            String name, int number, int priority, Map<IpAddress, Place> addresses, Optional<Unicast> unicast) {
+            String name,
+            int number,
+            int priority,
+            String interval,
+            Map<IpAddress, Place> addresses,
+            Optional<Unicast> unicast) {
         Family family = unicast.map(way -> way.peer().family())
                 .or(() -> addresses.keySet().stream().map(IpAddress::family).min(Family::compareTo))
                 .orElseThrow();
@@ -131,7 +142,7 @@ final class KeepalivedDraft {
                     interface %s
                     virtual_router_id %d
                     priority %d
-                    advert_int 0.05
+                    advert_int %s
                 %s    virtual_ipaddress {
                 %s
                     }
@@ -141,6 +152,7 @@ final class KeepalivedDraft {
                         unicast.map(Unicast::interfaceName).orElse(home),
                         number,
                         priority,
+                        interval,
                         unicast.map(Unicast::lines).orElse(""),
                         list(addresses, address -> address.family() == family),
                         others.isEmpty() ? "" : "    virtual_ipaddress_excluded {\n" + others + "\n    }\n");

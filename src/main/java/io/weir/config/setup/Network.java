@@ -12,6 +12,10 @@ public interface Network {
 
     String hostName();
 
+    default boolean isVirtualMachine() {
+        return false;
+    }
+
     /** The addresses of all interfaces but the loopback. */
     List<Held> addresses();
 

@@ -16,6 +16,7 @@ final class RequestConflicts {
     /** Throws a {@link SetupException} that describes the first conflict in the request and how to fix it. */
     static void refuse(SetupRequest request) {
         request.vips().forEach(vip -> requireTarget(vip, request));
+        refuseCloud(request);
         request.peering().ifPresent(peering -> refusePeering(peering, request));
         if (request.unicast()) {
             refuseUnicast(request);
@@ -80,6 +81,22 @@ final class RequestConflicts {
                 "a backend: --gateway is an address that moves between the load balancers",
                 Part.GATEWAYS,
                 Part.TARGETS);
+    }
+
+    private static void refuseCloud(SetupRequest request) {
+        boolean hasHook = request.cloud().addressHook().isPresent();
+        if (hasHook && request.peering().isPresent()) {
+            throw new SetupException(
+                    "--address-hook routes the VIPs to one node, and --bgp to all: leave one of them out");
+        }
+        if (hasHook && request.isPair() && request.mode() == Mode.NAT) {
+            throw new SetupException("--address-hook does not move the backends' default gateway: add --mode full-nat");
+        }
+        if (request.cloud().vmTimers() && !request.isPair()) {
+            throw new SetupException(
+                    "--vm-timers is for a pair with VRRP: name the other load balancer with --peer, or leave it out",
+                    Part.PEER);
+        }
     }
 
     private static void refusePeering(SetupRequest.Peering peering, SetupRequest request) {

@@ -84,6 +84,13 @@ public final class Setup {
                 .map(_ -> KeepalivedDraft.of(request, place, network, isShared));
     }
 
+    /** Proposes slower VRRP timers if this host is a virtual machine that would get the fast ones. */
+    public Optional<String> timerAdvice() {
+        return Optional.of("note: this host is a virtual machine, and a pause of 0.15 s would move the VIPs;"
+                        + " add --vm-timers on both hosts to tolerate 2 s")
+                .filter(_ -> request.isPair() && !request.cloud().hasVmTimers() && network.isVirtualMachine());
+    }
+
     /** The text of {@code bird.conf}; empty without BGP. */
     public Optional<String> bird() {
         return request.peering()
@@ -163,6 +170,10 @@ public final class Setup {
         });
         if (request.unicast()) {
             options.add("--unicast");
+        }
+        request.cloud().addressHook().ifPresent(program -> options.add("--address-hook " + program));
+        if (request.cloud().vmTimers()) {
+            options.add("--vm-timers");
         }
         if (isShared) {
             options.add("--shared");

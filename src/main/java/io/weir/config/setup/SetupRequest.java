@@ -21,6 +21,7 @@ import java.util.stream.Stream;
  * @param unicast whether VRRP uses unicast instead of multicast
  * @param sources the source addresses in full NAT; empty to choose them automatically
  * @param peering the BGP settings; empty for a single node or a pair
+ * @param cloud the address hook and the VRRP timers
  */
 public record SetupRequest(
         String name,
@@ -34,7 +35,22 @@ public record SetupRequest(
         boolean unicast,
         Mode mode,
         List<IpAddress> sources,
-        Optional<Peering> peering) {
+        Optional<Peering> peering,
+        Cloud cloud) {
+
+    /**
+     * The settings for clouds and other virtual machines.
+     *
+     * @param addressHook the path of the program that moves the addresses; empty if ARP moves them
+     * @param vmTimers whether VRRP must tolerate pauses of the hosts. An address hook implies this
+     */
+    public record Cloud(Optional<String> addressHook, boolean vmTimers) {
+        public static final Cloud NONE = new Cloud(Optional.empty(), false);
+
+        boolean hasVmTimers() {
+            return vmTimers || addressHook.isPresent();
+        }
+    }
 
     /**
      * The BGP settings.
@@ -108,5 +124,6 @@ public record SetupRequest(
         targets = targets.stream().distinct().toList();
         gateways = gateways.stream().distinct().toList();
         sources = sources.stream().distinct().toList();
+        unicast |= cloud.addressHook().isPresent() && peer.isPresent() && peering.isEmpty(); // clouds have no multicast
     }
 }

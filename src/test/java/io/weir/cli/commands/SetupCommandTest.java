@@ -201,7 +201,8 @@ class SetupCommandTest {
                 false,
                 Mode.NAT,
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                SetupRequest.Cloud.NONE);
         new SetupFiles(etc, Setup.of(request, services.network()), "daemon").write(services);
         assertThat(services.written).containsEntry(keyring, "key");
     }

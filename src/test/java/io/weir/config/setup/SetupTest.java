@@ -80,7 +80,8 @@ class SetupTest {
                 false,
                 Mode.NAT,
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                SetupRequest.Cloud.NONE);
     }
 
     private static SetupRequest single(Protocol protocol, List<String> ports, String vip, String... targets) {
@@ -96,7 +97,8 @@ class SetupTest {
                 false,
                 Mode.NAT,
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                SetupRequest.Cloud.NONE);
     }
 
     private Desired read(Setup setup) throws IOException {
@@ -121,7 +123,8 @@ class SetupTest {
                 false,
                 Mode.FULL_NAT,
                 Stream.of(sources).map(IpAddress::parse).toList(),
-                Optional.empty());
+                Optional.empty(),
+                SetupRequest.Cloud.NONE);
     }
 
     @Test
@@ -195,7 +198,8 @@ class SetupTest {
                         false,
                         Mode.DSR,
                         List.of(),
-                        Optional.empty()),
+                        Optional.empty(),
+                        SetupRequest.Cloud.NONE),
                 new FirstHost() {
                     @Override
                     public Optional<String> interfaceTo(IpAddress address) {
@@ -230,7 +234,8 @@ class SetupTest {
                                 4_200_000_000L,
                                 Optional.of(65_000L),
                                 List.of(IpAddress.parse("10.0.0.253")),
-                                List.of()))),
+                                List.of())),
+                        SetupRequest.Cloud.NONE),
                 new FirstHost());
     }
 
@@ -402,7 +407,8 @@ class SetupTest {
                 true,
                 Mode.NAT,
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                SetupRequest.Cloud.NONE);
     }
 
     @Test
@@ -434,7 +440,8 @@ class SetupTest {
                 false,
                 Mode.NAT,
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                SetupRequest.Cloud.NONE);
     }
 
     private static Stream<String> words(@Nullable String text) {

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.ExitCode;
+import io.weir.cli.FakeCommandServices;
+import io.weir.config.ConfigFile;
+import io.weir.model.Settings;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the options of {@code weir setup} for clouds. The host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1. */
+class SetupCloudTest {
+
+    private static final String SERVICE = "--vip 10.0.0.80 -t 10.0.0.1:80 ";
+    private static final String PAIR = SERVICE + "--mode full-nat --peer 10.0.0.252 ";
+
+    private final FakeCommandServices services = new FakeCommandServices();
+    private final StringWriter out = new StringWriter();
+
+    @TempDir
+    private Path etc;
+
+    private int setup(String options) {
+        PrintWriter writer = new PrintWriter(out, true);
+        return new Cli(services, writer, writer).run(("setup --yes --etc " + etc + " " + options).split(" +"));
+    }
+
+    private String written(String file) {
+        return services.written.getOrDefault(etc.resolve(file), "");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"aws, /usr/lib/weir/clouds/aws", "/usr/local/bin/move, /usr/local/bin/move"})
+    void a_hook_is_written_with_unicast_and_the_timers_for_virtual_machines(String hook, String program) {
+        assertThat(setup(PAIR + "--address-hook " + hook)).isZero();
+
+        Settings settings =
+                ConfigFile.parse(written("weir/weir.edn"), "weir.edn").settings();
+        assertThat(settings.commands().get(settings.addressHook().orElseThrow()))
+                .isEqualTo(List.of(program));
+        assertThat(written("keepalived/keepalived.conf")).contains("advert_int 1\n", "unicast_peer");
+    }
+
+    @Test
+    void with_a_hook_a_source_address_outside_the_subnets_is_placed_by_its_route() {
+        assertThat(setup(PAIR + "--address-hook hetzner --source-address 10.7.0.81"))
+                .isZero();
+        assertThat(written("keepalived/keepalived.conf")).contains("10.7.0.81/32 dev eth1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--vm-timers", "--address-hook aws"})
+    void a_joining_node_gets_the_same_timers(String option) {
+        assertThat(setup(PAIR + "--shared " + option)).isZero();
+        services.welcome = Optional.of("key\0" + written("weir/weir.edn"));
+        services.written.clear();
+
+        assertThat(setup("--join 10.0.0.252 --token 00")).isZero();
+        assertThat(written("keepalived/keepalived.conf")).contains("advert_int 1\n");
+    }
+
+    @Test
+    void slower_timers_are_proposed_only_on_a_virtual_machine_that_lacks_them() {
+        assertThat(setup(PAIR)).isZero();
+        services.isVirtualMachine = true;
+        assertThat(setup(PAIR + "--vm-timers")).isZero();
+        assertThat(out.toString()).doesNotContain("virtual machine");
+
+        assertThat(setup(PAIR)).isZero();
+        assertThat(out.toString()).contains("virtual machine", "add --vm-timers");
+        assertThat(written("keepalived/keepalived.conf")).contains("advert_int 0.05\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --address-hook azure                             | write aws, hetzner, or an absolute path
+            --address-hook aws --peer 10.0.0.252             | add --mode full-nat
+            --address-hook aws --mode dsr --bgp 10.0.0.254   | leave one of them out
+            --vm-timers                                      | is for a pair
+            """)
+    void options_that_cannot_work_are_refused(String options, String error) {
+        assertThat(setup(SERVICE + options)).isEqualTo(ExitCode.USAGE);
+        assertThat(out.toString()).contains(error);
+        assertThat(services.written).isEmpty();
+    }
+}
