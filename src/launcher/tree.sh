@@ -103,6 +103,7 @@ copy_support_files() {
     install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$tree/$HOME_OF_PACKAGE/"
     install -D -m 755 "$ROOT/cluster-config/weir-ready" "$tree/usr/bin/weir-ready"
     install -D -m 755 "$ROOT/cluster-config/weir-vips" "$tree/usr/lib/weir/weir-vips"
+    install -D -m 755 -t "$tree/usr/lib/weir/clouds" "$ROOT"/packaging/clouds/*
     install -D -m 644 "$ROOT/packaging/systemd/weir.service" "$tree/usr/lib/systemd/system/weir.service"
     install -D -m 644 "$ROOT/packaging/systemd/weir.sysusers" "$tree/usr/lib/sysusers.d/weir.conf"
     install -D -m 644 "$made/weir.edn" "$tree/etc/weir/weir.edn"

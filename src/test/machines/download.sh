@@ -15,7 +15,7 @@ download() {
         in_machine "$backend" install -m 644 /shared/large /var/www/html/
     done
     touch "$SHARED/slow"
-    TIME=900 client http://192.0.2.80/large | trickle | sha256sum >"$SHARED/sum" &
+    TIME=900 client "http://${VIP:-192.0.2.80}/large" | trickle | sha256sum >"$SHARED/sum" &
     DOWNLOAD=$!
     await "the download has begun" is_sending
 }

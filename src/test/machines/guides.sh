@@ -5,7 +5,7 @@
 #   guides.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 #
 # The blocks of moving-a-pair.md are run by migration.sh, those of kubernetes.md by kubernetes.sh, and those of install.md by formats.sh.
-# container.sh runs those of containers.md, and ansible.sh those of automation.md.
+# container.sh runs those of containers.md, ansible.sh those of automation.md, and cloud.sh those of clouds.md.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
@@ -87,6 +87,6 @@ for block in 1 2 3; do
     [[ $block != 2 ]] || type_on old "! systemctl is-active haproxy && weir connections | grep 192.0.2.9"
 done
 
-blocks=$(grep -h --exclude=moving-a-pair.md --exclude=kubernetes.md --exclude=containers.md --exclude=install.md --exclude=automation.md '^```sh$' docs/*.md | grep -c .)
+blocks=$(grep -h --exclude=moving-a-pair.md --exclude=kubernetes.md --exclude=clouds.md --exclude=containers.md --exclude=install.md --exclude=automation.md '^```sh$' docs/*.md | grep -c .)
 [[ $(printf '%s\n' "${followed[@]}" | sort -u | wc -l) == "$blocks" ]] || fail "not all $blocks blocks of the guides were run"
 echo "all $blocks blocks of the guides work"
