@@ -54,11 +54,10 @@ make_disk() {
     cp -a "$SYSTEM" "$root"
     install -D "$PACKAGE" "$root/trial/weir.deb"
     install src/test/machines/arm64-guest.sh src/test/machines/client-and-server.sh "$root/trial/"
-    mkdir -p "$units/weir.service.d"
+    rm -r "$root/usr/lib/systemd/system-generators" # they would run at each reload, and this system needs none
+    mkdir -p "$units"
     printf '%s\n' '[Unit]' SuccessAction=poweroff-immediate FailureAction=poweroff-immediate '[Service]' Type=oneshot \
         ExecStart=/trial/arm64-guest.sh StandardOutput=tty >"$units/trial.service"
-    # The service's time limits are meant for a real processor.
-    printf '%s\n' '[Service]' TimeoutStartSec=30min WatchdogSec=30min >"$units/weir.service.d/emulation.conf"
     mke2fs -q -t ext4 -d "$root" "$WORK/disk" 2G >/dev/null
 }
 
@@ -67,9 +66,10 @@ cached "$SYSTEM" "$dependencies" unpack_system "$dependencies"
 make_disk
 disk_initramfs "$SYSTEM" "$SYSTEM/usr/bin/busybox" "$WORK/first" >"$WORK/initramfs"
 say "booting"
-timeout 3600 qemu-system-aarch64 -machine virt -cpu neoverse-n1 -accel tcg,thread=multi -smp 2 -m 2048 -display none -monitor none \
+# With -icount, the guest's clock counts instructions, so its timeouts do not depend on the speed or the load of this host.
+timeout 7200 qemu-system-aarch64 -machine virt -cpu neoverse-n1 -accel tcg -icount shift=0 -m 2048 -display none -monitor none \
     -no-reboot -nic none -serial stdio -drive "file=$WORK/disk,format=raw,if=virtio,cache=unsafe" \
     -kernel "$SYSTEM"/boot/vmlinuz-* -initrd "$WORK/initramfs" \
-    -append 'console=ttyAMA0 quiet panic=-1 mitigations=off systemd.firstboot=no systemd.unit=trial.service' </dev/null |
+    -append "console=ttyAMA0 quiet panic=-1 mitigations=off systemd.unit=trial.service $(echo systemd.condition_{first_boot,needs_update}=no)" </dev/null |
     sed -u 's/\r//g' | tee "$WORK/console"
 grep -qx passed "$WORK/console"
