@@ -37,6 +37,7 @@ public record Errno(int number, String name, Category category, String advice) {
     public static final int ENOSPC = 28;
     public static final int ENOLINK = 67;
     public static final int EPROTONOSUPPORT = 93;
+    public static final int ENOSYS = 38;
     public static final int EOPNOTSUPP = 95;
     public static final int ENOBUFS = 105;
 
@@ -65,7 +66,7 @@ public record Errno(int number, String name, Category category, String advice) {
             known(ENOSPC, "ENOSPC", Category.FULL, ""),
             known(30, "EROFS", Category.NOT_PERMITTED, "the file system is read-only"),
             known(34, "ERANGE", Category.INVALID, ""),
-            known(38, "ENOSYS", Category.UNSUPPORTED, "the kernel does not have this system call"),
+            known(ENOSYS, "ENOSYS", Category.UNSUPPORTED, "the kernel does not have this system call"),
             known(ENOLINK, "ENOLINK", Category.NOT_FOUND, "the link no longer has a program"),
             known(EOPNOTSUPP, "EOPNOTSUPP", Category.UNSUPPORTED, "not supported by the driver or the kernel"),
             known(ENOBUFS, "ENOBUFS", Category.FULL, ""),

@@ -53,7 +53,7 @@ class ForeignThingsTest {
 
     @AfterEach
     void cleanUp() throws Exception {
-        inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER));
+        inside(() -> Detach.everythingUnder(pins));
         namespaces.close();
     }
 
@@ -61,7 +61,7 @@ class ForeignThingsTest {
     void detach_keeps_our_clsact_qdisc_if_other_programs_have_filters_on_it() throws Exception {
         attachFilters();
         addForeignFilter();
-        List<String> done = inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER));
+        List<String> done = inside(() -> Detach.everythingUnder(pins));
         assertThat(done)
                 .contains("detached TC ingress from front", "left clsact on front: other programs have filters there")
                 .doesNotContain("removed clsact from front");
@@ -70,7 +70,7 @@ class ForeignThingsTest {
                 .doesNotContain("pref 22373 ");
         // Weir removes a clsact qdisc only if it has a record of creating it. The first detach deleted that record, so
         // the second detach keeps the qdisc.
-        assertThat(inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER)))
+        assertThat(inside(() -> Detach.everythingUnder(pins)))
                 .isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");
     }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests attaching with clsact filters, which kernels before 6.6 need and which cannot be pinned. */
+/** Tests attaching with clsact filters, which kernels without TCX need and which cannot be pinned. */
 @LabTest
 class TcFiltersTest {
 
@@ -62,8 +62,29 @@ class TcFiltersTest {
             }
             assertThat(namespaces.in("lb", "tc filter show dev front ingress; tc filter show dev front egress"))
                     .contains("weir_ingress", "weir_egress");
-            assertThat(Detach.everythingUnder(pins, TcHook.Kind.FILTER)).contains("removed clsact from front");
+            assertThat(Detach.everythingUnder(pins)).contains("removed clsact from front");
             assertThat(namespaces.in("lb", "tc qdisc show dev front")).doesNotContain("clsact");
+            return null;
+        });
+    }
+
+    @Test
+    void existing_tc_filters_stay_in_use_on_a_kernel_that_has_tcx() throws Exception {
+        inside(() -> {
+            Image.Hook hook = new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC);
+            try (KernelDataplane earlier = open(StubPrograms.files())) {
+                earlier.apply(new Write.Attach("front", hook));
+            }
+            String before = namespaces.in("lb", "tc filter show dev front ingress");
+            try (KernelDataplane upgraded = open(StubPrograms.files(), TcHook.Kind.LINK)) {
+                assertThat(upgraded.read().hooks()).containsOnly(Map.entry("front", hook));
+            }
+            assertThat(new PinDirectory(pins).links()).isEmpty();
+            assertThat(namespaces.in("lb", "tc filter show dev front ingress"))
+                    .as("the filter has the new program")
+                    .contains("weir_ingress")
+                    .isNotEqualTo(before);
+            assertThat(Detach.everythingUnder(pins)).contains("removed clsact from front");
             return null;
         });
     }
@@ -90,7 +111,7 @@ class TcFiltersTest {
             new PinDirectory(pins).markFilters(false); // simulates an older version, which created no marker
             open(StubPrograms.files()).close();
             assertThat(isSeen.get()).isTrue();
-            Detach.everythingUnder(pins, TcHook.Kind.FILTER);
+            Detach.everythingUnder(pins);
             assertThat(pins).doesNotExist();
             return null;
         });
@@ -104,7 +125,7 @@ class TcFiltersTest {
             try (KernelDataplane dataplane = open(ObjectFiles.shipped())) {
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }
-            assertThat(Detach.everythingUnder(pins, TcHook.Kind.FILTER)).isNotEmpty();
+            assertThat(Detach.everythingUnder(pins)).isNotEmpty();
             return null;
         });
         assertThat(namespaces.in("lb", "tc qdisc show dev front; tc filter show dev front ingress"))
@@ -113,8 +134,11 @@ class TcFiltersTest {
     }
 
     private KernelDataplane open(ObjectFiles files) {
-        return KernelDataplane.open(
-                settings, new LoadedPrograms.How(files, TcHook.Kind.FILTER, Set.of(), Takeover.Steps.UNWATCHED));
+        return open(files, TcHook.Kind.FILTER);
+    }
+
+    private KernelDataplane open(ObjectFiles files, TcHook.Kind kind) {
+        return KernelDataplane.open(settings, new LoadedPrograms.How(files, kind, Set.of(), Takeover.Steps.UNWATCHED));
     }
 
     private <T> T inside(Callable<T> work) throws Exception {

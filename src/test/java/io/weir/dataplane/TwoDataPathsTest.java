@@ -56,10 +56,8 @@ class TwoDataPathsTest {
 
     @AfterEach
     void cleanUp() throws Exception {
-        for (TcHook.Kind kind : TcHook.Kind.values()) {
-            for (Path each : pins) {
-                inside("lb", () -> Detach.everythingUnder(each, kind));
-            }
+        for (Path each : pins) {
+            inside("lb", () -> Detach.everythingUnder(each));
         }
         namespaces.close();
     }
@@ -99,7 +97,7 @@ class TwoDataPathsTest {
                         .hasMessageContaining("interface front0 is held by the data path under " + pins.getFirst());
                 assertThat(isAttached(0, kind)).isTrue();
 
-                Detach.everythingUnder(pins.getFirst(), kind);
+                Detach.everythingUnder(pins.getFirst());
                 attach(second, "front0");
                 return null;
             }
@@ -111,7 +109,7 @@ class TwoDataPathsTest {
     void detach_removes_only_the_tc_filters_of_its_own_data_path() throws Exception {
         attach(0, "front0", TcHook.Kind.FILTER);
         attach(1, "front1", TcHook.Kind.FILTER);
-        assertThat(inside("lb", () -> Detach.everythingUnder(pins.getFirst(), TcHook.Kind.FILTER)))
+        assertThat(inside("lb", () -> Detach.everythingUnder(pins.getFirst())))
                 .contains("detached TC ingress from front0")
                 .noneMatch(line -> line.matches("(detached|removed) .*front1"));
         assertThat(namespaces.in("lb", "tc filter show dev front1 ingress")).contains("weir_ingress");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  */
 abstract class RefusingKernelCases {
 
-    private static final String KERNEL = System.getProperty("os.version").replaceAll("(\\d+\\.\\d+).*", "$1");
+    private static final String KERNEL = System.getProperty("os.version");
     private static final String API = "curl -sS --noproxy '*' http://127.0.0.1:8081/api/v1/";
     private static final byte[] HELLO = Visit.hello("a.test", 0);
 

@@ -4,6 +4,7 @@ import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
+import io.weir.dataplane.host.KernelRequirements;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
 import io.weir.config.setup.Network;
@@ -41,7 +42,7 @@ public final class Doctor {
 
     /** @param load reads the configuration file, and throws if it is invalid */
     public List<Finding> examine(Path file, Supplier<Configuration> load) {
-        check("the kernel", kernel::features);
+        check("the kernel", () -> kernel.features(KernelRequirements.ofThisHost()));
         if (!isPrivileged) {
             findings.add(
                     warning(

@@ -4,6 +4,7 @@ import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
+import io.weir.linux.bpf.BpfLink;
 import io.weir.dataplane.host.KernelRequirements;
 import io.weir.linux.KernelFile;
 import io.weir.node.host.Finding;
@@ -23,21 +24,25 @@ public record KernelChecks(Path root) {
 
     private static final int WARNING_PERCENT = 90;
 
-    public List<Finding> features() {
-        String version = System.getProperty("os.version", "");
+    public List<Finding> features(KernelRequirements kernel) {
+        String version = kernel.release();
         if (!Files.exists(root.resolve("sys/kernel/btf/vmlinux"))) {
             return List.of(problem("the kernel " + version
-                    + " has no BTF: install one that is built with CONFIG_DEBUG_INFO_BTF, as Debian's are"));
+                    + " has no BTF: install one that is built with CONFIG_DEBUG_INFO_BTF, as those of current distributions are"));
         }
         if (content("proc/sys/net/core/bpf_jit_enable").equals("0")) {
             return List.of(
                     problem(
                             "the kernel's BPF JIT is off, and the data path does not load without it: sysctl -w net.core.bpf_jit_enable=1"));
         }
-        return List.of(KernelRequirements.ofThisHost()
-                .tooOld()
-                .map(Finding::warning)
-                .orElse(good("kernel " + version + " with BPF, its JIT and BTF")));
+        return List.of(kernel.probe()
+                .get()
+                .map(missing -> kernel.describe(missing)
+                        .map(Finding::problem)
+                        .orElseGet(() -> good("kernel " + version + " with BPF, its JIT and BTF, "
+                                + (BpfLink.hasTcx() ? "and TCX" : "and clsact filters in place of TCX"))))
+                .orElse(warning("cannot probe the BPF features of kernel " + version
+                        + ", because this user may not load BPF programs: run it with sudo")));
     }
 
     /** An unsynchronized clock is only a warning, because it affects log timestamps but not traffic. */

@@ -32,10 +32,6 @@ public final class Detach {
      * @throws DataplaneException if an object could not be removed
      */
     public static List<String> everythingUnder(Path pinPath) {
-        return everythingUnder(pinPath, TcHook.Kind.ofKernel());
-    }
-
-    public static List<String> everythingUnder(Path pinPath, TcHook.Kind kind) {
         PinDirectory pins = new PinDirectory(pinPath);
         HostRecord record = new HostRecord(pinPath);
         OwnedInterfaces owned = new OwnedInterfaces(record);
@@ -49,9 +45,7 @@ public final class Detach {
             if (pins.exists()) {
                 pins.links().forEach((name, pin) -> done.add(detachLink(name, pin)));
             }
-            if (kind == TcHook.Kind.FILTER) {
-                owned.present().forEach((name, index) -> detachFilters(name, index, done));
-            }
+            owned.present().forEach((name, index) -> detachFilters(name, index, done));
             removeClsact(record, done);
             done.addAll(DelayInterfaces.remove(record));
             pins.removeAll().forEach(directory -> done.add("removed " + directory));

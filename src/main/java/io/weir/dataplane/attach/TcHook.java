@@ -1,7 +1,6 @@
 package io.weir.dataplane.attach;
 
 import io.weir.dataplane.host.HostRecord;
-import io.weir.dataplane.host.KernelVersion;
 import io.weir.dataplane.host.LinkName;
 import io.weir.dataplane.host.OwnedInterfaces;
 import io.weir.dataplane.host.PinDirectory;
@@ -15,7 +14,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Attaches programs to TC. Uses pinned TCX links on Linux 6.6 and later, and clsact filters on older kernels. A missing
+ * Attaches programs to TC. Uses pinned TCX links if the kernel has TCX, and clsact filters otherwise. A missing
  * clsact qdisc is created, and recorded so that {@code weir detach} can remove it.
  */
 public final class TcHook {
@@ -40,7 +39,7 @@ public final class TcHook {
         FILTER;
 
         public static Kind ofKernel() {
-            return KernelVersion.running().atLeast(6, 6) ? LINK : FILTER;
+            return BpfLink.hasTcx() ? LINK : FILTER;
         }
     }
 
@@ -48,7 +47,14 @@ public final class TcHook {
         this.pins = pins;
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        this.kind = kind;
+        // Earlier versions chose by the kernel's version number, and so attached filters on kernels with a backported
+        // TCX. Keep using filters until the next detach: next to a link, the old filter would process packets too.
+        this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
+    }
+
+    private boolean hasFilters() {
+        return owned.present().values().stream()
+                .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
     /** Returns the interfaces that may have Weir's clsact filter. Unlike a TCX link, a filter has no pin to list. */
@@ -110,9 +116,7 @@ public final class TcHook {
             if (index > 0) {
                 filter(index, direction).detach();
             }
-            pins.markFilters(owned.present().values().stream()
-                    .anyMatch(
-                            other -> filter(other, TcDirection.INGRESS).query().isPresent()));
+            pins.markFilters(hasFilters());
         }
     }
 

@@ -25,6 +25,9 @@ public final class BpfLink implements AutoCloseable {
     private static final int TCX_INGRESS = 46;
     private static final int TCX_EGRESS = 47;
 
+    /** The index of lo in every network namespace. */
+    private static final int LOOPBACK_INDEX = 1;
+
     /** The flag BPF_F_BEFORE. Without a reference program, it attaches before all existing programs. */
     private static final int FIRST = 8;
 
@@ -63,8 +66,8 @@ public final class BpfLink implements AutoCloseable {
     }
 
     /**
-     * Attaches a program to TCX, ahead of all existing programs, because they could consume its packets. Kernels before
-     * 6.6 fail with EINVAL; use {@link TcFilter} there.
+     * Attaches a program to TCX, ahead of all existing programs, because they could consume its packets. Kernels without
+     * TCX fail with EINVAL; use {@link TcFilter} there.
      */
     public static BpfLink tcx(BpfProgram program, int interfaceIndex, TcDirection direction) {
         return create(
@@ -73,6 +76,19 @@ public final class BpfLink implements AutoCloseable {
                 interfaceIndex,
                 tcxType(direction),
                 FIRST);
+    }
+
+    /** Whether the kernel has TCX. Returns false if this thread lacks CAP_NET_ADMIN, because it then cannot ask. */
+    public static boolean hasTcx() {
+        return hasAttachType(TCX_INGRESS);
+    }
+
+    /** Asks for the loopback interface's programs of an attach type. An unknown type fails with EINVAL. */
+    static boolean hasAttachType(int type) {
+        try (Arena arena = Arena.ofConfined()) {
+            return QUERY.call(LOOPBACK_INDEX, type, 0, MemorySegment.NULL, MemorySegment.NULL, arena.allocate(JAVA_INT))
+                    == 0;
+        }
     }
 
     private static int tcxType(TcDirection direction) {

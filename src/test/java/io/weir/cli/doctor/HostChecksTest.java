@@ -4,6 +4,9 @@ import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.warning;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import io.weir.dataplane.host.KernelFeature;
+import io.weir.dataplane.host.KernelRequirements;
 import io.weir.dataplane.abi.Reason;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
@@ -49,10 +52,28 @@ class HostChecksTest {
 
     @Test
     void a_kernel_without_btf_or_the_bpf_jit_is_reported() throws IOException {
-        assertThat(new KernelChecks(root).features().getFirst().text()).contains("has no BTF");
+        assertThat(new KernelChecks(root).features(KernelRequirements.ofThisHost()).getFirst().text()).contains("has no BTF");
         write("sys/kernel/btf/vmlinux", "");
         write("proc/sys/net/core/bpf_jit_enable", "0\n");
-        assertThat(new KernelChecks(root).features().getFirst().text()).contains("JIT is off");
+        assertThat(new KernelChecks(root).features(KernelRequirements.ofThisHost()).getFirst().text()).contains("JIT is off");
+    }
+
+    @Test
+    void the_kernel_is_judged_by_its_probed_features_and_not_by_its_release() throws IOException {
+        write("sys/kernel/btf/vmlinux", "");
+        assertThat(judge("5.14.0-503.el9", Optional.of(List.of())).level()).isEqualTo(Finding.Level.GOOD);
+        assertThat(judge("6.12.0", Optional.of(List.of(KernelFeature.TIMERS))))
+                .isEqualTo(Finding.problem("this kernel, 6.12.0, lacks BPF timers: install a newer kernel;"
+                        + " Linux 6.1 has all required features"));
+        assertThat(judge("6.12.0", Optional.empty()))
+                .isEqualTo(warning("cannot probe the BPF features of kernel 6.12.0, because this user may not load BPF"
+                        + " programs: run it with sudo"));
+    }
+
+    private Finding judge(String release, Optional<List<KernelFeature>> missing) {
+        return new KernelChecks(root)
+                .features(new KernelRequirements(release, () -> missing))
+                .getFirst();
     }
 
     @ParameterizedTest

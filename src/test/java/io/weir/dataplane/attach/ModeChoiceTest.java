@@ -3,7 +3,6 @@ package io.weir.dataplane.attach;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.dataplane.host.KernelVersion;
 import io.weir.dataplane.host.LinkName;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
@@ -82,13 +81,6 @@ class ModeChoiceTest {
         assertThat(vlan.fileName()).isEqualTo("tc-egress@eth0%2e100%25");
         assertThat(LinkName.parse(vlan.fileName())).contains(vlan);
         assertThat(LinkName.parse("something@eth0")).isEmpty();
-    }
-
-    @Test
-    void kernel_versions_are_compared_by_number() {
-        assertThat(KernelVersion.parse("6.12.48+deb13-amd64").atLeast(6, 6)).isTrue();
-        assertThat(KernelVersion.parse("5.15.0").atLeast(6, 1)).isFalse();
-        assertThat(KernelVersion.parse("6.1.0-39-amd64").atLeast(6, 1)).isTrue();
     }
 
     private static NetworkLink link(int hardwareType, String kind, String bus) {

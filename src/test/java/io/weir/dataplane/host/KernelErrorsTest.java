@@ -2,6 +2,9 @@ package io.weir.dataplane.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.Stream;
+import java.util.Optional;
+import java.util.List;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
@@ -14,24 +17,19 @@ class KernelErrorsTest {
     private static final int ENOTSUPP = 524;
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "5.10.0-33-amd64 | amd64   | ''                        | this kernel, 5.10, lacks what weir needs: install Linux 5.15 or newer",
-                "4.19.0          | amd64   | ''                        | this kernel, 4.19, lacks what weir needs: install Linux 5.15 or newer",
-                "5.10.0-33-arm64 | aarch64 | ''                        | this arm64 kernel, 5.10, has no compare-and-exchange in its BPF JIT: install Linux 5.18 or newer",
-                "5.15.0-100      | aarch64 | ''                        | this arm64 kernel, 5.15, has no compare-and-exchange in its BPF JIT: install Linux 5.18 or newer",
-                "5.17.15         | aarch64 | in non-JITed programs     | this arm64 kernel, 5.17, has no compare-and-exchange in its BPF JIT: install Linux 5.18 or newer",
-                "6.1.0-39-amd64  | amd64   | in non-JITed programs     | this kernel's BPF JIT is off: run 'sysctl net.core.bpf_jit_enable=1'",
-                "6.1.0-39-arm64  | aarch64 | in non-JITed programs     | this kernel's BPF JIT is off: run 'sysctl net.core.bpf_jit_enable=1'",
-                "5.18.0          | aarch64 | in more than 512 bytes    |",
-                "5.15.0-100      | amd64   | ''                        |"
-            })
-    void error_for_an_unsupported_kernel_names_the_cause_and_a_remedy(
-            String release, String architecture, String log, String unmet) {
-        KernelRequirements needs = new KernelRequirements(KernelVersion.parse(release), architecture);
-        KernelException refusal =
-                new KernelException("loading weir_expire", ENOTSUPP, "callbacks are not allowed " + log);
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            5.10.0-33      | CHECK_MTU TIMERS     | this kernel, 5.10.0-33, lacks the BPF helper bpf_check_mtu and BPF timers: install a newer kernel; Linux 6.1 has all required features
+            5.15.0-100     | COMPARE_AND_EXCHANGE | this kernel, 5.15.0-100, lacks atomic compare-and-exchange in its BPF JIT: install a newer kernel; Linux 6.1 has all required features
+            6.1.0-39       | JIT                  | this kernel, 6.1.0-39, lacks a BPF JIT for TC programs: run 'sysctl net.core.bpf_jit_enable=1', or install a kernel with CONFIG_BPF_JIT
+            5.14.0-503.el9 | ""                   |
+            """)
+    void error_for_an_unsupported_kernel_names_the_missing_features_and_a_remedy(
+            String release, String missing, String unmet) {
+        List<KernelFeature> features = Stream.of(KernelFeature.values())
+                .filter(feature -> missing.contains(feature.name()))
+                .toList();
+        KernelRequirements needs = new KernelRequirements(release, () -> Optional.of(features));
+        KernelException refusal = new KernelException("loading weir_expire", ENOTSUPP);
         DataplaneException failure = KernelErrors.translate(needs, refusal);
         assertThat(failure)
                 .hasMessage(unmet == null ? refusal.getMessage() : unmet + "; " + refusal.getMessage())
@@ -49,7 +47,7 @@ class KernelErrorsTest {
         Errno.EEXIST + ",false"
     })
     void an_error_mentions_the_old_kernel_only_if_a_kernel_upgrade_could_fix_it(int errno, boolean blamed) {
-        KernelRequirements old = new KernelRequirements(KernelVersion.parse("5.14.0-503.el9.x86_64"), "amd64");
+        KernelRequirements old = new KernelRequirements("5.14", () -> Optional.of(List.of(KernelFeature.TIMERS)));
         DataplaneException failure =
                 KernelErrors.translate(old, new KernelException("attaching weir_xdp to eth0", errno));
         assertThat(failure.errno()).isEqualTo(blamed ? Errno.EOPNOTSUPP : errno);

@@ -10,7 +10,6 @@ import io.weir.linux.net.NetworkInterfaces;
 import io.weir.testing.Clang;
 import io.weir.testing.LabTest;
 import io.weir.testing.Namespaces;
-import java.lang.module.ModuleDescriptor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -98,7 +97,7 @@ class AttachTest {
 
     @Test
     void tcx_attaches_to_ingress_and_egress() throws Exception {
-        assumeTrue(kernelIsAtLeast(6, 6), "lacks TCX, which kernels have from 6.6 on");
+        assumeTrue(BpfLink.hasTcx(), "lacks TCX");
         try (BpfProgram marked = object.program("marked").loaded()) {
             inside(() -> {
                 int index = NetworkInterfaces.index("left").orElseThrow();
@@ -187,10 +186,5 @@ class AttachTest {
 
     private <T> T inside(Callable<T> work) throws Exception {
         return NetworkNamespace.run(namespaces.path("a"), work);
-    }
-
-    private static boolean kernelIsAtLeast(int major, int minor) {
-        ModuleDescriptor.Version running = ModuleDescriptor.Version.parse(System.getProperty("os.version"));
-        return running.compareTo(ModuleDescriptor.Version.parse(major + "." + minor)) >= 0;
     }
 }

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.linux.bpf;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.attach.TcHook;
+import io.weir.dataplane.host.KernelRequirements;
+import io.weir.testing.BuiltProgram;
+import io.weir.testing.KernelTest;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the probes against the running kernel. On a kernel without TCX, run it with load-on.sh --test. */
+@KernelTest
+class KernelProbesTest {
+
+    private static final int UNKNOWN = 9999;
+    private static final int MAP_LOOKUP_HELPER = 1;
+
+    /** Prints the kernel's release and the results of the probes, as another process sees them. */
+    static final class Report {
+
+        private Report() {}
+
+        static void main() {
+            KernelRequirements kernel = KernelRequirements.ofThisHost();
+            System.out.println(kernel.release() + " " + TcHook.Kind.ofKernel() + " missing: "
+                    + kernel.probe().get().map(Object::toString).orElse("not probed"));
+        }
+    }
+
+    @Test
+    void probes_distinguish_features_that_the_kernel_has_from_unknown_ones() {
+        KernelProbes probes = KernelProbes.ifPermitted().orElseThrow();
+        assertThat(probes.hasJit()).isTrue();
+        assertThat(probes.hasCompareAndExchange()).isTrue();
+        assertThat(probes.hasAtomic(UNKNOWN)).isFalse();
+        assertThat(probes.hasHelper(MAP_LOOKUP_HELPER)).isTrue();
+        assertThat(probes.hasHelper(UNKNOWN)).isFalse();
+        assertThat(BpfLink.hasAttachType(UNKNOWN)).isFalse();
+    }
+
+    @Test
+    void the_tcx_probe_agrees_with_the_types_in_the_kernels_btf() throws IOException {
+        String types = Files.readString(Path.of("/sys/kernel/btf/vmlinux"), StandardCharsets.ISO_8859_1);
+        assertThat(BpfLink.hasTcx()).isEqualTo(types.contains("\0tcx_entry\0"));
+    }
+
+    @Test
+    void a_kernel_that_reports_an_old_release_keeps_its_features_with_the_capabilities_of_the_service() {
+        assertThat(report("setarch", "--uname-2.6", "setpriv", "--bounding-set=-all,+bpf,+net_admin,+net_raw,+perfmon"))
+                .startsWith("2.6.")
+                .endsWith(" " + TcHook.Kind.ofKernel() + " missing: []");
+    }
+
+    @Test
+    void without_capabilities_the_features_are_reported_as_not_probed() {
+        assertThat(report("setpriv", "--bounding-set=-all")).endsWith("missing: not probed");
+    }
+
+    private static String report(String... wrapper) {
+        return Run.command(Stream.concat(Stream.of(wrapper), BuiltProgram.wordsOfClass(Report.class).stream())
+                        .toArray(String[]::new))
+                .strip();
+    }
+}
