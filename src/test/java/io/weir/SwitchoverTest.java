@@ -95,7 +95,7 @@ class SwitchoverTest {
     void setup_changes_keepalived_to_track_weir_instead_of_haproxy() throws IOException {
         switchOver("--peer", "192.0.2.2", "--shared");
 
-        String vips = "\"/usr/bin/bash /usr/lib/weir/weir-vips 192.0.2.80 2001:db8::80\"";
+        String vips = "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips 192.0.2.80 2001:db8::80'\"";
         assertThat(Files.readString(keepalived).replaceAll("\\s+", " "))
                 .doesNotContain("haproxy", "check_proxy", "balancer", "notify_master " + vips)
                 .contains(

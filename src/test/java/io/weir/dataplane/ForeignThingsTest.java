@@ -70,8 +70,7 @@ class ForeignThingsTest {
                 .doesNotContain("pref 22373 ");
         // Weir removes a clsact qdisc only if it has a record of creating it. The first detach deleted that record, so
         // the second detach keeps the qdisc.
-        assertThat(inside(() -> Detach.everythingUnder(pins)))
-                .isEmpty();
+        assertThat(inside(() -> Detach.everythingUnder(pins))).isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");
     }
 

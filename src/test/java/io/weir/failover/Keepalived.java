@@ -50,7 +50,7 @@ public final class Keepalived implements AutoCloseable {
      */
     public static String example(Place place, Path pins, Path fifo) {
         return read(place)
-                .replace("/usr/bin/weir-ready", EXAMPLES.resolve("weir-ready") + " " + pins)
+                .replace("/usr/libexec/keepalived/weir-ready", EXAMPLES.resolve("weir-ready") + " " + pins)
                 .replace("/run/weir/vrrp", fifo.toString());
     }
 

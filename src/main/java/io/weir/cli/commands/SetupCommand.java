@@ -4,6 +4,7 @@ import static io.weir.cli.CommandFailure.refuseIf;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
+import io.weir.cli.doctor.SetupChecks;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
 import io.weir.cli.setup.SetupUndo;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Option;
             "",
             "Sets up a single load balancer, one of a pair, or one of many with BGP. Missing options are asked for, "
                     + "or derived from this host's addresses and routes. The files are listed before they are written: weir.edn"
-                    + " and, as needed, addresses, keepalived.conf, bird.conf and a keyring. An existing file is kept with the "
+                    + " and, as needed, addresses, keepalived.conf, bird.conf, drop-ins for systemd-networkd and a keyring. An existing file is kept with the "
                     + "suffix .old, or .old.2 and so on.",
             "",
             "Examples:",
@@ -207,8 +208,20 @@ final class SetupCommand extends Subcommand {
             out().println("nothing was written");
             return ExitCode.DONE;
         }
+        if (isForThisHost()) {
+            SetupChecks.warnings(
+                            () -> services().load(etc.resolve("weir/weir.edn")).desired(),
+                            etc.resolve("keepalived/keepalived.conf"),
+                            services().network())
+                    .forEach(out()::println);
+        }
         nextSteps.forEach(out()::println);
         return ExitCode.DONE;
+    }
+
+    /** Whether this host's services read the files. With another --etc, the files may be meant for another host. */
+    private boolean isForThisHost() {
+        return etc.toAbsolutePath().normalize().equals(Path.of("/etc"));
     }
 
     private int undo() {
@@ -227,7 +240,7 @@ final class SetupCommand extends Subcommand {
             out().println("nothing was changed");
             return ExitCode.DONE;
         }
-        return steps.run(services(), etc.toAbsolutePath().normalize().equals(Path.of("/etc")), out());
+        return steps.run(services(), isForThisHost(), out());
     }
 
     private int switchOver(Path file) {

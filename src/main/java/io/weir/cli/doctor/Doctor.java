@@ -4,11 +4,11 @@ import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
-import io.weir.dataplane.host.KernelRequirements;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
 import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
+import io.weir.dataplane.host.KernelRequirements;
 import io.weir.linux.Libc;
 import io.weir.model.Desired;
 import io.weir.node.host.Finding;
@@ -100,6 +100,7 @@ public final class Doctor {
         }
         if (desired.settings().bgp().enabled()) {
             check("BIRD", vips::announcements);
+            check("the firewall", () -> new FirewallChecks().bfd(desired));
             if (!desired.settings().sourceNetworks().isEmpty()) {
                 check("the source networks", () -> new ReplyRouteChecks(desired, network).examine());
             }
@@ -149,7 +150,7 @@ public final class Doctor {
 
     private void peers(Desired desired) {
         PeerChecks peers = new PeerChecks(desired.settings().control().cluster());
-        findings.addAll(peers.firewall(network));
+        findings.addAll(new FirewallChecks().peers(desired.settings().control().cluster(), network));
         findings.addAll(peers.peers());
         if (node(desired).isPresent()) {
             findings.addAll(peers.ownNode());

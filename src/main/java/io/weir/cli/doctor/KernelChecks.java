@@ -4,9 +4,9 @@ import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
-import io.weir.linux.bpf.BpfLink;
 import io.weir.dataplane.host.KernelRequirements;
 import io.weir.linux.KernelFile;
+import io.weir.linux.bpf.BpfLink;
 import io.weir.node.host.Finding;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +27,10 @@ public record KernelChecks(Path root) {
     public List<Finding> features(KernelRequirements kernel) {
         String version = kernel.release();
         if (!Files.exists(root.resolve("sys/kernel/btf/vmlinux"))) {
-            return List.of(problem("the kernel " + version
-                    + " has no BTF: install one that is built with CONFIG_DEBUG_INFO_BTF, as those of current distributions are"));
+            return List.of(
+                    problem(
+                            "the kernel " + version
+                                    + " has no BTF: install one that is built with CONFIG_DEBUG_INFO_BTF, as those of current distributions are"));
         }
         if (content("proc/sys/net/core/bpf_jit_enable").equals("0")) {
             return List.of(

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param root the root of the file system
  * @param indices looks up an interface's index by name
  */
-record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
+public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
 
     /** The directories of drop-in files. A drop-in overrides one of the same name in an earlier directory. */
     private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
@@ -40,13 +40,13 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
                 .map(file -> Finding.warning("systemd-networkd manages " + interfaceName + " and may remove " + address
                         + " when it restarts: write "
                         + (isManagedByKeepalived
-                                ? "KeepConfiguration=static"
+                                ? "KeepConfiguration=yes"
                                 : "Address=" + address + "/" + address.family().bits())
                         + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
     }
 
     /** Returns the interface's .network file, or empty if systemd-networkd does not manage the interface. */
-    private Optional<Path> networkFile(String interfaceName) {
+    public Optional<Path> networkFile(String interfaceName) {
         return indices.apply(interfaceName).stream()
                 .mapToObj(index -> text(root.resolve("run/systemd/netif/links/" + index)))
                 .filter(state -> values(state, "ADMIN_STATE").noneMatch("unmanaged"::equals))
@@ -76,7 +76,9 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
 
     private static boolean keeps(String settings, IpAddress address) {
         String kept = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
-        return kept.matches("(?i)static|yes|true|on|1")
+        // "static" does not keep deprecated IPv6 addresses, and keepalived and Weir add IPv6 VIPs as deprecated.
+        return kept.matches("(?i)yes|true|on|1")
+                || (kept.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address").anyMatch(value -> isAddress(value, address));
     }
 

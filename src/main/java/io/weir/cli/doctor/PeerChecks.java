@@ -10,15 +10,11 @@ import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.link.LinkSecurity;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.cluster.link.TestHandshake;
-import io.weir.config.setup.Network;
 import io.weir.model.Cluster;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.node.host.Finding;
-import io.weir.node.host.Obstacles;
-import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Checks that the nodes of a cluster reach each other and have the same keys. */
 public final class PeerChecks {
@@ -80,19 +76,5 @@ public final class PeerChecks {
                 List.of(warning("the weir on this host does not answer at " + own + " (" + unreachable.why()
                         + "): if :cluster has changed, systemctl restart weir"));
         };
-    }
-
-    /** Inspects this host's firewall rules to check that peers can connect to its cluster port. */
-    public List<Finding> firewall(Network network) {
-        Obstacles obstacles = Obstacles.ofThisHost();
-        return cluster.seeds().stream()
-                .flatMap(seed -> Stream.ofNullable(new InetSocketAddress(seed.host(), seed.port()).getAddress()))
-                .map(IpAddress::of)
-                .flatMap(
-                        peer -> network
-                                .interfaceTo(peer)
-                                .flatMap(via -> obstacles.ofPeers(via, peer.family(), cluster.bindPort()))
-                                .stream())
-                .toList();
     }
 }

@@ -19,7 +19,6 @@ import io.weir.node.host.Finding;
 import io.weir.node.host.Finding.Level;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
-import io.weir.node.host.Obstacles;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.StandbyFile;
 import io.weir.node.host.UnansweredAddresses;
@@ -36,7 +35,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 
 /** Checks that the VIPs are assigned correctly, either statically to this host or by keepalived. */
 public record VipChecks(Desired desired, List<Held> addresses) {
@@ -47,6 +45,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
+    private static final KeepalivedHostChecks KEEPALIVED_HOST = new KeepalivedHostChecks(Path.of("/"));
 
     /** @param seesProcesses whether this user can see keepalived's process */
     public List<Finding> addresses(boolean seesProcesses) {
@@ -63,6 +62,11 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                         + held.get().interfaceName()));
                 if (fifo().isEmpty()) { // otherwise the keepalived checks include this systemd-networkd check
                     NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
+                            .ifPresent(findings::add);
+                }
+                if (fifo().isEmpty() && !HeldVips.hasVrrpSocket()) {
+                    NetworkManagerChecks.ofThisHost()
+                            .of(vip, held.get().interfaceName())
                             .ifPresent(findings::add);
                 }
             } else if (unanswered.contains(vip)) {
@@ -160,7 +164,9 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         if (process.isEmpty() && !HeldVips.hasVrrpSocket()) {
             return List.of(
                     problem("keepalived is not running, so this host gets no VIP: systemctl enable --now keepalived"
-                            + (Files.exists(Path.of("/usr/sbin/keepalived")) ? "" : ", after apt install keepalived")));
+                            + (Files.exists(Path.of("/usr/sbin/keepalived"))
+                                    ? ""
+                                    : ", after you install the package keepalived")));
         }
         if (process.isEmpty() && !Files.exists(KeepalivedFile.DEFAULT_PATH)) {
             return List.of(
@@ -170,7 +176,9 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         KeepalivedFile file =
                 process.map(HeldVips::fileOf).orElseGet(() -> new KeepalivedFile(KeepalivedFile.DEFAULT_PATH));
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
-        adverts(file).forEach(findings::add);
+        findings.addAll(new FirewallChecks().adverts(file));
+        findings.addAll(KEEPALIVED_HOST.selinux(file));
+        findings.addAll(KEEPALIVED_HOST.announcementTools(file, desired));
         file.devices()
                 .forEach((address, device) -> NETWORKD.of(address, device, true).ifPresent(findings::add));
         if (findings.isEmpty()) {
@@ -199,6 +207,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         });
         findings.add(warning("weir does not know which host has the VIPs, and weir-vips moves no new VIP: set"
                 + " :vrrp-notify-fifo, and vrrp_notify_fifo in " + file.path() + " (docs/high-availability.md)"));
+        findings.addAll(KEEPALIVED_HOST.selinux(file));
         readiness(file).ifPresent(findings::add);
         announcements(file).ifPresent(findings::add);
         return findings;
@@ -283,21 +292,6 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                         problem("this host has " + address + state + ", so two hosts answer for it: ip address del "
                                 + address + "/" + held.network().prefixLength() + " dev " + held.interfaceName()
                                 + ", and remove it from the network configuration"));
-    }
-
-    /** Checks that the firewall accepts VRRP adverts. An instance sends them in the IP version of its first VIP. */
-    private static Stream<Finding> adverts(KeepalivedFile file) {
-        Obstacles obstacles = Obstacles.ofThisHost();
-        return file.interfaces().entrySet().stream()
-                .flatMap(instance -> file.instances().entrySet().stream()
-                        .filter(address -> address.getValue().equals(instance.getKey()))
-                        .limit(1)
-                        .flatMap(address ->
-                                obstacles
-                                        .ofAdverts(
-                                                instance.getValue(),
-                                                address.getKey().family())
-                                        .stream()));
     }
 
     private Map<IpAddress, Proxy> vips() {

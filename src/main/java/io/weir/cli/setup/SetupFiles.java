@@ -29,6 +29,7 @@ public final class SetupFiles {
     private static final int KEY_BYTES = 32;
 
     private final List<Draft> drafts = new ArrayList<>();
+    private final NetworkdDropIns dropIns;
     private final Path etc;
     private final Path keyring;
     private final Optional<String> keys;
@@ -76,13 +77,17 @@ public final class SetupFiles {
                 setup.flatMap(Setup::peer).isPresent(),
                 keys,
                 serviceGroup);
-        setup.flatMap(Setup::bird).ifPresent(text -> drafts.add(new Draft(etc.resolve("bird/bird.conf"), text)));
+        setup.flatMap(Setup::bird).ifPresent(text -> {
+            drafts.add(new Draft(SetupHost.birdFile(etc), text));
+            dropIns.keepRoutes();
+        });
         setup.ifPresent(own -> {
             Path file = AddressFile.in(etc);
             List<String> addresses = own.addressesToAdd(AddressFile.read(file));
             if (!addresses.isEmpty() || Files.exists(file)) {
                 drafts.add(new Draft(file, AddressFile.text(addresses)));
             }
+            dropIns.add(addresses);
         });
     }
 
@@ -95,6 +100,8 @@ public final class SetupFiles {
             String serviceGroup) {
         drafts.add(new Draft(etc.resolve("weir/weir.edn"), configuration));
         keepalived.ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
+        this.dropIns = new NetworkdDropIns(etc);
+        keepalived.ifPresent(dropIns::keepAddressesOf);
         this.etc = etc;
         this.keyring = etc.resolve("weir/keyring");
         this.keys = keys;
@@ -205,14 +212,20 @@ public final class SetupFiles {
     }
 
     public boolean isChanged() {
-        return needsKey || isKeyringDenied || drafts.stream().anyMatch(Draft::isChanged);
+        return needsKey || isKeyringDenied || changed().findAny().isPresent();
+    }
+
+    private Stream<Draft> changed() {
+        return Stream.concat(
+                        drafts.stream(),
+                        dropIns.files().entrySet().stream().map(file -> new Draft(file.getKey(), file.getValue())))
+                .filter(Draft::isChanged);
     }
 
     /** Returns one line for each file that changes. */
     public List<String> summary() {
         List<String> lines = new ArrayList<>();
-        drafts.stream()
-                .filter(Draft::isChanged)
+        changed()
                 .forEach(draft -> lines.add(draft.futureCopy()
                         .map(copy -> "replace " + draft.path() + ", and keep the current file as " + copy.getFileName())
                         .orElse("create " + draft.path())));
@@ -222,7 +235,7 @@ public final class SetupFiles {
     /** Returns the changes to the files, in the format of {@code diff -u}. */
     public List<String> difference() {
         List<String> lines = new ArrayList<>();
-        drafts.stream().filter(Draft::isChanged).forEach(draft -> lines.addAll(difference(draft)));
+        changed().forEach(draft -> lines.addAll(difference(draft)));
         return withKeyring("+++ ", lines);
     }
 
@@ -273,7 +286,7 @@ public final class SetupFiles {
     public List<String> write(CommandServices services) {
         List<String> written = new ArrayList<>();
         SetupRecord record = SetupRecord.read(etc);
-        drafts.stream().filter(Draft::isChanged).forEach(draft -> {
+        changed().forEach(draft -> {
             Optional<Path> copy = draft.futureCopy();
             services.writeShared(draft.path(), draft.text());
             record.add(draft.path(), copy, replacedProgram, services);

@@ -68,7 +68,16 @@ public final class SetupHost implements Network {
                 keepCopy(file);
             }
             OwnFiles.replace(file, text, OwnFiles.FOR_ALL);
+            if (NetworkdDropIns.isDropIn(file)) {
+                NetworkdDropIns.makeReadable(file);
+            }
         });
+    }
+
+    /** Returns BIRD's configuration file. The RHEL family has it directly in /etc, and Debian in /etc/bird. */
+    static Path birdFile(Path etc) {
+        boolean isInEtc = Files.exists(etc.resolve("bird.conf")) && !Files.exists(etc.resolve("bird/bird.conf"));
+        return etc.resolve(isInEtc ? "bird.conf" : "bird/bird.conf");
     }
 
     /**

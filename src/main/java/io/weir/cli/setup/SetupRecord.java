@@ -30,9 +30,10 @@ final class SetupRecord {
 
     /** The only files that {@code --undo} may touch. It runs as root, so a forged record must not name other files. */
     private static final String FILES =
-            "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|bird/bird\\.conf)";
+            "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|(?:bird/)?bird\\.conf|"
+                    + NetworkdDropIns.PATHS + ")";
 
-    private static final Pattern REPLACED = Pattern.compile("replaced " + FILES + " ([a-z.]+\\.old(?:\\.[0-9]+)?)");
+    private static final Pattern REPLACED = Pattern.compile("replaced " + FILES + " ([a-z.-]+\\.old(?:\\.[0-9]+)?)");
     private static final Pattern CREATED = Pattern.compile("created " + FILES);
     private static final Pattern PROGRAM = Pattern.compile("program (haproxy|nginx|keepalived)");
 

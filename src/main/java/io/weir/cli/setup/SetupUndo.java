@@ -69,6 +69,10 @@ public final class SetupUndo {
         AddressFile.read(addresses).stream()
                 .filter(address -> !kept.contains(address))
                 .forEach(address -> before.add(List.of(("ip address flush to " + address).split(" "))));
+        if (record.copies().containsKey(addresses)
+                && record.copies().keySet().stream().anyMatch(NetworkdDropIns::isDropIn)) {
+            after.addFirst(List.of("networkctl", "reload")); // otherwise networkd would add the addresses again
+        }
         record.program().ifPresent(program -> after.add(List.of("systemctl", "enable", "--now", program)));
         daemons.stream()
                 .filter(daemon -> hasCopy(fileOf(daemon)))
@@ -76,7 +80,7 @@ public final class SetupUndo {
     }
 
     private Path fileOf(String daemon) {
-        return etc.resolve(daemon).resolve(daemon + ".conf");
+        return daemon.equals("bird") ? SetupHost.birdFile(etc) : etc.resolve("keepalived/keepalived.conf");
     }
 
     /** Whether the file will exist after the undo. The undo removes only the files that setup has created. */

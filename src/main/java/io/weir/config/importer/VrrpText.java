@@ -27,7 +27,7 @@ final class VrrpText {
     private static final String SCRIPT = """
             # A host whose Weir cannot forward gives the VIPs up.
             vrrp_script weir_ready {
-                script "/usr/bin/bash /usr/bin/weir-ready"
+                script "/usr/bin/bash -c '/usr/libexec/keepalived/weir-ready'"
                 user root
                 interval 1
                 timeout 30
@@ -175,7 +175,7 @@ final class VrrpText {
                 .flatMap(VrrpText::addresses)
                 .distinct()
                 .map(IpAddress::toString) // canonical form, to match the output of "ip address"
-                .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
+                .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
         Optional<Directive> first = instances.stream()
                 .filter(instance -> addresses(instance).findAny().isPresent())
                 .findFirst();

@@ -65,7 +65,7 @@ final class KeepalivedDraft {
                         .replace("router_id lb-1", "router_id " + hostName);
         String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
                 .map(IpAddress::toString)
-                .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
+                .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
         // The VRRP sync group normally tracks the health script weir_ready. Without gateway addresses, there is only
         // one VRRP instance and so no sync group. In that case, the instance itself must track the script.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");

@@ -13,6 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * This host's nftables rules, including those that iptables created. Results are conservative: a packet counts as
@@ -22,6 +25,9 @@ final class Firewall {
 
     private static final List<String> COMMAND = List.of("nft", "--json", "--terse", "list", "ruleset");
     private static final int TIMEOUT_SECONDS = 5;
+
+    private static final String FIREWALLD = "inet firewalld ";
+    private static final Pattern ZONE_CHAIN = Pattern.compile("filter_IN_(?!policy_)(.+)");
 
     /** The hooks that a forwarded packet passes. */
     private static final Set<String> FORWARD_HOOKS =
@@ -96,6 +102,23 @@ final class Firewall {
                 .filter(chain -> chain.path("hook").asText().equals(packet.hook()) && appliesTo(chain, packet))
                 .filter(chain -> evaluate(chain, packet, Outcome.DROPPED) == Outcome.DROPPED)
                 .map(chain -> key(chain, chain.path("name").asText()))
+                .findFirst();
+    }
+
+    /** Whether firewalld owns a chain that {@link #dropping} has returned. firewalld discards rules that nft adds. */
+    static boolean isFirewalld(String chain) {
+        return chain.startsWith(FIREWALLD);
+    }
+
+    /** Returns the firewalld zone of the packet's interface. Each firewalld version dispatches in a different chain. */
+    Optional<String> firewalldZone(FirewallPacket packet) {
+        return Stream.of("filter_INPUT_ZONES", "filter_INPUT_POLICIES")
+                .flatMap(chain -> rules.getOrDefault(FIREWALLD + chain, List.of()).stream())
+                .filter(rule -> rule.findValues("match").stream()
+                        .allMatch(match -> FirewallMatch.of(match, packet) == FirewallMatch.YES))
+                .map(rule -> ZONE_CHAIN.matcher(rule.findPath("target").asText()))
+                .filter(Matcher::matches)
+                .map(chain -> chain.group(1))
                 .findFirst();
     }
 

@@ -43,6 +43,8 @@ record FirewallPacket(
             case "meta l4proto", "ip protocol", "ip6 nexthdr" -> Optional.of(protocol);
             case "meta nfproto" -> Optional.of(family == Family.V4 ? "ipv4" : "ipv6");
             case "ct state" -> Optional.of(state);
+            // Weir translates addresses without conntrack, so the packet has no status such as dnat.
+            case "ct status" -> Optional.of("");
             case "tcp sport", "udp sport", "th sport" -> sourcePort.map(port -> port);
             case "tcp dport", "udp dport", "th dport" -> destinationPort.map(port -> port);
             default -> Optional.empty();

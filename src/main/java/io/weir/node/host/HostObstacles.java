@@ -74,14 +74,23 @@ public final class HostObstacles {
 
     /** Finds host settings that would block or endanger this configuration's traffic. Does not resolve host names. */
     public static List<Finding> beforeStart(Desired desired) {
+        HostObstacles check = fixed(desired);
+        return concat(check.obstacles(handlesReplies(desired)), check.risks());
+    }
+
+    /** Returns the findings of {@link #beforeStart} that do not depend on addresses that a start would add. */
+    public static List<Finding> ofFirewall(Desired desired) {
+        HostObstacles check = fixed(desired);
+        return check.host.of(services(check.proxies.stream()), check.paths, handlesReplies(desired));
+    }
+
+    private static Predicate<String> handlesReplies(Desired desired) {
         Set<String> listening = HostListeners.interfaces(desired);
-        Predicate<String> handlesReplies = name -> listening.contains(name)
+        return name -> listening.contains(name)
                 || desired.settings()
                         .replyInterfaces()
                         .map(names -> names.contains(name))
                         .orElse(true);
-        HostObstacles check = fixed(desired);
-        return concat(check.obstacles(handlesReplies), check.risks());
     }
 
     /** Returns only the warnings of {@link #beforeStart}. */

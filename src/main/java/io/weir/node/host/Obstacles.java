@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -26,6 +27,8 @@ import java.util.stream.Stream;
 public final class Obstacles {
 
     static final int MAX_FINDINGS = 20;
+
+    private static final int BFD_PORT = 3784;
 
     private final Optional<Firewall> firewall;
     private final List<Held> addresses;
@@ -84,21 +87,43 @@ public final class Obstacles {
         return droppedInput(
                 "connections from peers",
                 "tcp dport " + port,
+                "--add-port=" + port + "/tcp",
                 FirewallPacket.input(family, "tcp", from, Optional.of(port)));
     }
 
     /** Reports a firewall that drops VRRP advertisements, which would make both nodes take the VIPs. */
     public Optional<Finding> ofAdverts(String from, Family family) {
         return droppedInput(
-                "VRRP adverts", "meta l4proto 112", FirewallPacket.input(family, "vrrp", from, Optional.empty()));
+                "VRRP adverts",
+                "meta l4proto 112",
+                "--add-protocol=vrrp",
+                FirewallPacket.input(family, "vrrp", from, Optional.empty()));
     }
 
-    private Optional<Finding> droppedInput(String what, String match, FirewallPacket packet) {
+    /** Warns about a firewall that drops BFD. BGP itself needs no rule, because BIRD connects to the routers. */
+    public Optional<Finding> ofBfd(String from, Family family) {
+        return droppedInput(
+                        "the routers' BFD packets",
+                        "udp dport " + BFD_PORT,
+                        "--add-port=" + BFD_PORT + "/udp",
+                        FirewallPacket.input(family, "udp", from, Optional.of(BFD_PORT)))
+                .map(dropped -> Finding.warning(dropped.text()));
+    }
+
+    private Optional<Finding> droppedInput(String what, String match, String firewalldOption, FirewallPacket packet) {
         return firewall.flatMap(rules -> rules.dropping(packet))
-                .map(place ->
-                        "the firewall (" + place + ") drops " + what + ": accept them there, as with nft insert rule "
+                .map(place -> Firewall.isFirewalld(place)
+                        ? "firewalld drops " + what + ": " + firewallCmd(packet, firewalldOption)
+                        : "the firewall (" + place + ") drops " + what + ": accept them there, as with nft insert rule "
                                 + place + " iifname \"" + packet.from() + "\" " + match + " accept")
                 .map(Finding::problem);
+    }
+
+    private String firewallCmd(FirewallPacket packet, String options) {
+        String zone = firewall.flatMap(rules -> rules.firewalldZone(packet))
+                .map(name -> "--zone=" + name + " ")
+                .orElse("");
+        return "firewall-cmd --permanent " + zone + options + " && firewall-cmd --reload";
     }
 
     /**
@@ -106,9 +131,10 @@ public final class Obstacles {
      *
      * @param what a description for the message, such as "client traffic to the target 127.0.0.1:8080"
      * @param rule an nft rule that would accept the traffic
+     * @param ports the target's ports and ranges, separated by commas
      * @param packet builds a sample packet for a protocol name
      */
-    private record RequiredTraffic(String what, String rule, Function<String, FirewallPacket> packet) {}
+    private record RequiredTraffic(String what, String rule, String ports, Function<String, FirewallPacket> packet) {}
 
     private static RequiredTraffic toLocalTarget(String from, Listen listen, Endpoint target) {
         // Packets for ::1 reach the firewall on lo, because the data path redirects them there.
@@ -117,7 +143,8 @@ public final class Obstacles {
         String via = isViaLoopback ? "lo" : from;
         return new RequiredTraffic(
                 "client traffic to the target " + target + " on this host",
-                "iifname \"" + via + "\" PROTOCOL dport " + ports(listen, target) + " accept",
+                "iifname \"" + via + "\" PROTOCOL dport " + nftPorts(listen, target) + " accept",
+                ports(listen, target),
                 protocol -> FirewallPacket.input(
                         target.address().family(),
                         protocol,
@@ -129,7 +156,8 @@ public final class Obstacles {
     private static RequiredTraffic fromRemoteTarget(String via, Listen listen, String to, Endpoint target) {
         return new RequiredTraffic(
                 "the replies of the target " + target + ", which the data path does not handle on " + via,
-                "iifname \"" + via + "\" PROTOCOL sport " + ports(listen, target) + " accept",
+                "iifname \"" + via + "\" PROTOCOL sport " + nftPorts(listen, target) + " accept",
+                ports(listen, target),
                 protocol -> new FirewallPacket(
                         "forward",
                         target.address().family(),
@@ -142,9 +170,13 @@ public final class Obstacles {
     }
 
     /** Formats a target's ports for the suggested nft rule. The firewall check itself uses only the first port. */
-    private static String ports(Listen listen, Endpoint target) {
-        String ports = target.hasPort() ? target.portText() : listen.portsText();
+    private static String nftPorts(Listen listen, Endpoint target) {
+        String ports = ports(listen, target);
         return ports.contains(",") ? "{ " + ports + " }" : ports;
+    }
+
+    private static String ports(Listen listen, Endpoint target) {
+        return target.hasPort() ? target.portText() : listen.portsText();
     }
 
     /**
@@ -161,9 +193,23 @@ public final class Obstacles {
             }
         }
         String protocol = listen.protocols().contains(Protocol.TCP) ? "tcp" : "udp";
-        return chain.map(place ->
-                "the firewall (" + place + ") drops " + traffic.what() + ": accept it there, as with nft insert"
+        return chain.map(place -> Firewall.isFirewalld(place)
+                ? "firewalld drops " + traffic.what() + ": " + firewalldRemedy(traffic, protocol)
+                : "the firewall (" + place + ") drops " + traffic.what() + ": accept it there, as with nft insert"
                         + " rule " + place + " " + traffic.rule().replace("PROTOCOL", protocol));
+    }
+
+    private String firewalldRemedy(RequiredTraffic traffic, String protocol) {
+        FirewallPacket packet = traffic.packet().apply(protocol);
+        if (packet.to().isPresent()) {
+            // firewalld drops packets that conntrack finds invalid before it applies the rules of any zone.
+            return "add " + packet.from() + " to :reply-interfaces";
+        }
+        return firewallCmd(
+                packet,
+                Stream.of(traffic.ports().split(", *"))
+                        .map(ports -> "--add-port=" + ports + "/" + protocol)
+                        .collect(Collectors.joining(" ")));
     }
 
     /**

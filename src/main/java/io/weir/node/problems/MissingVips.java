@@ -137,7 +137,7 @@ public final class MissingVips {
         return new Outage(
                 Kind.VIP_MISSING,
                 vip.toString(),
-                "the VIP " + vip + " was removed from " + from + ", as systemd-networkd does at its restart: "
+                "the VIP " + vip + " was removed from " + from + ", as systemd-networkd or NetworkManager may do: "
                         + (isAlone ? add(vip, from) : "systemctl restart keepalived"),
                 true);
     }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,8 +21,10 @@ public final class KeepalivedFile {
 
     public static final Path DEFAULT_PATH = Path.of("/etc/keepalived/keepalived.conf");
     private static final Pattern READINESS = Pattern.compile("weir[- ]ready|/ready\\b");
+    private static final Pattern WEIR_SCRIPT = Pattern.compile("/weir[- ](ready|vips)");
 
     private final Path path;
+    private final Set<String> weirScripts = new LinkedHashSet<>();
     private final Map<IpAddress, String> instances = new LinkedHashMap<>();
     private final Map<String, String> interfaces = new LinkedHashMap<>();
     private final Set<Path> fifos = new HashSet<>();
@@ -42,6 +45,7 @@ public final class KeepalivedFile {
             isUnderstood &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
             isUnderstood &= words.size() <= 2 || !words.getFirst().matches("include[rmwba]?");
             followsWeir |= words.stream().anyMatch(word -> word.contains("/weir-vips "));
+            words.stream().filter(WEIR_SCRIPT.asPredicate()).forEach(weirScripts::add);
             tracksReadiness |= READINESS.matcher(String.join(" ", words)).find();
         }
         for (Directive section : file.directives()) {
@@ -127,6 +131,11 @@ public final class KeepalivedFile {
     /** Whether keepalived is configured to run {@code weir-vips}, a script that gets the list of VIPs from Weir. */
     public boolean followsWeir() {
         return followsWeir;
+    }
+
+    /** Returns the commands with which keepalived runs Weir's scripts. */
+    public Set<String> weirScripts() {
+        return weirScripts;
     }
 
     /** Whether a script checks Weir's readiness with {@code weir-ready}, {@code weir ready} or {@code /ready}. */

@@ -4,10 +4,9 @@ import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.warning;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
+import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.host.KernelFeature;
 import io.weir.dataplane.host.KernelRequirements;
-import io.weir.dataplane.abi.Reason;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import io.weir.node.host.Finding;
@@ -15,6 +14,7 @@ import io.weir.stats.DataPathCounts.Table;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -52,10 +52,18 @@ class HostChecksTest {
 
     @Test
     void a_kernel_without_btf_or_the_bpf_jit_is_reported() throws IOException {
-        assertThat(new KernelChecks(root).features(KernelRequirements.ofThisHost()).getFirst().text()).contains("has no BTF");
+        assertThat(new KernelChecks(root)
+                        .features(KernelRequirements.ofThisHost())
+                        .getFirst()
+                        .text())
+                .contains("has no BTF");
         write("sys/kernel/btf/vmlinux", "");
         write("proc/sys/net/core/bpf_jit_enable", "0\n");
-        assertThat(new KernelChecks(root).features(KernelRequirements.ofThisHost()).getFirst().text()).contains("JIT is off");
+        assertThat(new KernelChecks(root)
+                        .features(KernelRequirements.ofThisHost())
+                        .getFirst()
+                        .text())
+                .contains("JIT is off");
     }
 
     @Test

@@ -20,9 +20,9 @@ class NetworkdChecksTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             configured | Address=192.0.2.8/24      | ''                       | false | Address=192.0.2.80/32
-            configured | KeepConfiguration=dhcp    | ''                       | true  | KeepConfiguration=static
-            configured | KeepConfiguration=yes     | KeepConfiguration=no     | true  | KeepConfiguration=static
-            configured | ;KeepConfiguration=static | ''                       | true  | KeepConfiguration=static
+            configured | KeepConfiguration=dhcp    | ''                       | true  | KeepConfiguration=yes
+            configured | KeepConfiguration=yes     | KeepConfiguration=no     | true  | KeepConfiguration=yes
+            configured | ;KeepConfiguration=static | ''                       | true  | KeepConfiguration=yes
             configured | ''                        | KeepConfiguration=static | true  |
             configured | Address = 192.0.2.80/32   | ''                       | false |
             unmanaged  | ''                        | ''                       | true  |
@@ -44,6 +44,9 @@ class NetworkdChecksTest {
                                 : "systemd-networkd manages eth0 and may remove 192.0.2.80 when it restarts: write "
                                         + advice
                                         + " under [Network] in /etc/systemd/network/10-eth0.network.d/weir.conf");
+        assertThat(networkd.of(IpAddress.parse("2001:db8::80"), "eth0", moves).isPresent())
+                .as("no row keeps an IPv6 VIP")
+                .isEqualTo(state.equals("configured"));
         assertThat(networkd.of(vip, "eth1", moves)).isEmpty();
     }
 

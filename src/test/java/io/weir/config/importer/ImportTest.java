@@ -445,7 +445,7 @@ class ImportTest {
         assertThat(text.replaceAll("\\s+", " "))
                 .startsWith("global_defs { vrrp_notify_fifo /run/weir/vrrp")
                 .contains("enable_script_security script_user root", "vrrp_script weir_ready {")
-                .contains("virtual_ipaddress { 192.0.2.80 } notify_master", "weir-vips 192.0.2.80\" root")
+                .contains("virtual_ipaddress { 192.0.2.80 } notify_master", "weir-vips 192.0.2.80'\" root")
                 .endsWith("track_script { weir_ready weir_vips } } ");
     }
 }

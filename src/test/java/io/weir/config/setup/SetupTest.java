@@ -316,7 +316,7 @@ class SetupTest {
                 .endsWith("--peer", "10.0.0.251", "--peer", "10.0.0.252", "--shared");
         assertThat(setup.keepalived().orElseThrow())
                 .contains(
-                        "notify_master \"/usr/bin/bash /usr/lib/weir/weir-vips 192.0.2.80 10.0.0.254\"",
+                        "notify_master \"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips 192.0.2.80 10.0.0.254'\"",
                         "        weir_vips\n");
     }
 

@@ -2,12 +2,12 @@ package io.weir.dataplane.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.Stream;
-import java.util.Optional;
-import java.util.List;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

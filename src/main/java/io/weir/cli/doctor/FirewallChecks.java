@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.doctor;
+
+import io.weir.config.setup.Network;
+import io.weir.model.Cluster;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.node.host.Finding;
+import io.weir.node.host.HostListeners;
+import io.weir.node.host.Obstacles;
+import io.weir.node.vip.KeepalivedFile;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Checks that the host's firewall accepts the packets of peers, of VRRP and of BFD. */
+final class FirewallChecks {
+
+    private final Obstacles obstacles = Obstacles.ofThisHost();
+
+    List<Finding> peers(Cluster cluster, Network network) {
+        return cluster.seeds().stream()
+                .flatMap(seed -> Stream.ofNullable(new InetSocketAddress(seed.host(), seed.port()).getAddress()))
+                .map(IpAddress::of)
+                .flatMap(
+                        peer -> network
+                                .interfaceTo(peer)
+                                .flatMap(via -> obstacles.ofPeers(via, peer.family(), cluster.bindPort()))
+                                .stream())
+                .toList();
+    }
+
+    /** A VRRP instance sends its adverts in the IP version of its first VIP. */
+    List<Finding> adverts(KeepalivedFile file) {
+        return file.interfaces().entrySet().stream()
+                .flatMap(instance -> file.instances().entrySet().stream()
+                        .filter(address -> address.getValue().equals(instance.getKey()))
+                        .limit(1)
+                        .flatMap(address ->
+                                obstacles
+                                        .ofAdverts(
+                                                instance.getValue(),
+                                                address.getKey().family())
+                                        .stream()))
+                .toList();
+    }
+
+    /** Assumes that the routers are on the interfaces of the listeners, to which they send the clients' packets. */
+    List<Finding> bfd(Desired desired) {
+        return HostListeners.interfaces(desired).stream()
+                .flatMap(name -> Stream.of(Family.values()).flatMap(family -> obstacles.ofBfd(name, family).stream()))
+                .toList();
+    }
+}

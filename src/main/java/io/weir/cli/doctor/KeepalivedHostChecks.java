@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.doctor;
+
+import static io.weir.node.host.Finding.warning;
+
+import io.weir.linux.KernelFile;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress.Family;
+import io.weir.node.host.Finding;
+import io.weir.node.vip.KeepalivedFile;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Checks that this host lets keepalived work with Weir: that SELinux permits its scripts and its FIFO, and that the
+ * programs that {@code weir-vips} needs are installed.
+ *
+ * @param root the root of the file system
+ */
+record KeepalivedHostChecks(Path root) {
+
+    private static final String MODULE = "weir-keepalived";
+
+    /**
+     * Matches a command that executes a file of /usr/libexec/keepalived. Only such a script leaves keepalived's domain,
+     * which may not read the BPF file system. A shell that merely reads the file stays in that domain.
+     */
+    private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
+
+    List<Finding> selinux(KeepalivedFile file) {
+        if (!KernelFile.text(root.resolve("sys/fs/selinux/enforce").toString()).equals("1")) {
+            return List.of();
+        }
+        List<Finding> findings = new ArrayList<>();
+        file.weirScripts().stream()
+                .filter(UNCONFINED.asMatchPredicate().negate())
+                .forEach(command -> findings.add(warning("SELinux is enforcing, and confines keepalived's script \""
+                        + command + "\": in " + file.path() + ", write \"/usr/bin/bash -c '/usr/libexec/keepalived/"
+                        + command.replaceFirst(".*/weir[- ]([^']*).*", "weir-$1") + "'\", and restart keepalived")));
+        if (!file.fifos().isEmpty() && !hasModule()) {
+            findings.add(warning("SELinux is enforcing, and may not let keepalived report its VRRP state to weir:"
+                    + " semodule -i /usr/share/weir/selinux/" + MODULE + ".cil, and restart keepalived"));
+        }
+        return findings;
+    }
+
+    /** Looks for the module in the store of each policy, at the default priority of semodule(8). */
+    private boolean hasModule() {
+        return Optional.ofNullable(root.resolve("var/lib/selinux").toFile().listFiles()).stream()
+                .flatMap(Stream::of)
+                .anyMatch(policy -> new File(policy, "active/modules/400/" + MODULE).exists());
+    }
+
+    /** Warns if {@code weir-vips} cannot announce the addresses that it adds. Minimal installations lack the tools. */
+    List<Finding> announcementTools(KeepalivedFile file, Desired desired) {
+        return desired.proxies().stream()
+                .filter(_ -> file.followsWeir())
+                .flatMap(proxy -> proxy.listen().addresses().stream())
+                .filter(vip -> !file.instances().containsKey(vip))
+                .map(vip -> vip.family() == Family.V4 ? "arping" : "perl")
+                .distinct()
+                .filter(tool -> Stream.of("usr/local/sbin", "usr/local/bin", "usr/sbin", "usr/bin", "sbin", "bin")
+                        .noneMatch(directory ->
+                                Files.exists(root.resolve(directory).resolve(tool))))
+                .map(tool -> warning("weir-vips cannot announce VIPs after a failover, so neighbours may keep sending"
+                        + " to the other host: install " + tool))
+                .toList();
+    }
+}

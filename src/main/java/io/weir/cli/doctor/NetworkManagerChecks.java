@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.doctor;
+
+import io.weir.linux.KernelFile;
+import io.weir.linux.net.NetworkInterfaces;
+import io.weir.model.IpAddress;
+import io.weir.node.host.Finding;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Checks whether a single node would lose a VIP when NetworkManager activates or reapplies the interface's profile. The
+ * package's dispatcher script restores only the addresses of /etc/weir/addresses.
+ *
+ * @param root the root of the file system
+ * @param indices looks up an interface's index by name
+ * @param profileAddresses returns the addresses of the profile with a given UUID, as nmcli prints them
+ */
+record NetworkManagerChecks(
+        Path root, Function<String, OptionalInt> indices, Function<String, String> profileAddresses) {
+
+    private static final String PROFILE = "connection-uuid=";
+
+    static NetworkManagerChecks ofThisHost() {
+        return new NetworkManagerChecks(Path.of("/"), NetworkInterfaces::index, NetworkManagerChecks::askNmcli);
+    }
+
+    Optional<Finding> of(IpAddress vip, String interfaceName) {
+        return profile(interfaceName)
+                .filter(uuid -> !isRestored(vip) && !lists(profileAddresses.apply(uuid), vip))
+                .map(uuid -> Finding.warning("NetworkManager manages " + interfaceName + " and removes " + vip
+                        + " when it reapplies the profile: nmcli connection modify " + uuid
+                        + (vip.family() == IpAddress.Family.V4 ? " +ipv4" : " +ipv6") + ".addresses " + vip + "/"
+                        + vip.family().bits()));
+    }
+
+    /** Returns the UUID of the interface's active profile; empty if NetworkManager does not manage the interface. */
+    private Optional<String> profile(String interfaceName) {
+        return indices.apply(interfaceName).stream()
+                .mapToObj(index -> lines("run/NetworkManager/devices/" + index))
+                .filter(state -> state.contains("managed=true"))
+                .flatMap(List::stream)
+                .filter(line -> line.startsWith(PROFILE))
+                .map(line -> line.substring(PROFILE.length()))
+                .findFirst();
+    }
+
+    private boolean isRestored(IpAddress vip) {
+        return Files.exists(root.resolve("usr/lib/NetworkManager/dispatcher.d/50-weir"))
+                && lines("etc/weir/addresses").stream().anyMatch(line -> !line.startsWith("#") && lists(line, vip));
+    }
+
+    private static boolean lists(String text, IpAddress address) {
+        return Stream.of(text.split("[\\s,/]+"))
+                .flatMap(word -> IpAddress.tryParse(word).stream())
+                .anyMatch(address::equals);
+    }
+
+    private List<String> lines(String file) {
+        return KernelFile.lines(root.resolve(file).toString());
+    }
+
+    private static String askNmcli(String uuid) {
+        try {
+            Process nmcli = new ProcessBuilder(
+                            "nmcli",
+                            "--escape",
+                            "no",
+                            "-g",
+                            "ipv4.addresses,ipv6.addresses",
+                            "connection",
+                            "show",
+                            uuid)
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            return new String(nmcli.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException failed) {
+            throw new UncheckedIOException("cannot run nmcli", failed);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.doctor;
+
+import io.weir.config.setup.Network;
+import io.weir.model.Desired;
+import io.weir.node.host.Finding;
+import io.weir.node.host.HostObstacles;
+import io.weir.node.vip.KeepalivedFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** The checks of the firewall and of SELinux that {@code weir setup} runs on its new files, before anything starts. */
+public final class SetupChecks {
+
+    private SetupChecks() {}
+
+    /** Returns one line for each thing that the operator must allow. Never throws. */
+    public static List<String> warnings(Supplier<Desired> configuration, Path keepalived, Network network) {
+        return HostObstacles.describe(() -> examine(configuration.get(), keepalived, network)).stream()
+                .distinct()
+                .map(text -> "warning: " + text)
+                .toList();
+    }
+
+    private static List<Finding> examine(Desired desired, Path keepalived, Network network) {
+        FirewallChecks firewall = new FirewallChecks();
+        List<Finding> findings = new ArrayList<>(HostObstacles.ofFirewall(desired));
+        if (desired.settings().control().cluster().enabled()) {
+            findings.addAll(firewall.peers(desired.settings().control().cluster(), network));
+        }
+        if (desired.settings().bgp().enabled()) {
+            findings.addAll(firewall.bfd(desired));
+        }
+        if (desired.settings().control().vrrpNotifyFifo().isPresent() && Files.exists(keepalived)) {
+            KeepalivedFile file = new KeepalivedFile(keepalived);
+            findings.addAll(firewall.adverts(file));
+            findings.addAll(new KeepalivedHostChecks(Path.of("/")).selinux(file));
+        }
+        return findings;
+    }
+}
