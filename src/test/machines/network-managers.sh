@@ -65,7 +65,7 @@ undo() {
 
 clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
-add_package 'firewalld nftables' firewalld
+add_package 'firewalld nftables netbase' firewalld
 add_package 'network-manager netplan.io udev' NetworkManager
 cp "$PACKAGE" "$SHARED/weir.deb"
 network
@@ -99,6 +99,7 @@ in_machine lb-2 sh -ec '
     systemctl --quiet enable --now firewalld systemd-networkd
     /lib/systemd/systemd-networkd-wait-online -q -i eth0 -i eth1'
 for lb in lb-1 lb-2; do
+    await "firewalld runs on $lb" in_machine "$lb" firewall-cmd --state
     in_machine "$lb" dpkg --install /shared/weir.deb >"$SHARED/$lb.log" 2>&1 || fail "$(<"$SHARED/$lb.log")"
 done
 
