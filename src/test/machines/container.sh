@@ -135,13 +135,13 @@ on lb-2 "$SETUP --join 192.0.2.251 --token $(sed -n 's/.*--token //p' "$OUTPUT" 
 follow containers 3
 on "lb-1 lb-2" 'systemctl start keepalived'
 await "the pair serves" serves
-await_command "lb-1 lb-2" "weir-ready && $WEIR doctor"
+await_command "lb-1 lb-2" "/usr/libexec/keepalived/weir-ready && $WEIR doctor"
 expect_output 'keepalived runs, and .* has all VIPs'
 
 download web
 master=lb-1 backup=lb-2
 has_vip lb-1 || master=lb-2 backup=lb-1
-on "$master" 'id=$(cat /var/lib/weir/node-id); systemctl stop weir; weir-ready; systemctl start weir; [ "$(cat /var/lib/weir/node-id)" = "$id" ]'
+on "$master" 'id=$(cat /var/lib/weir/node-id); systemctl stop weir; /usr/libexec/keepalived/weir-ready; systemctl start weir; [ "$(cat /var/lib/weir/node-id)" = "$id" ]'
 await_command "$backup" "$WEIR cluster | grep '2 alive in the cluster' && $WEIR cluster | grep $master"
 await_command "$master" "$WEIR cluster sync"
 has_vip "$master" || fail "replacing the master's container moved the VIP"

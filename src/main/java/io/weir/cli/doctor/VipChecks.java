@@ -178,7 +178,9 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
         findings.addAll(new FirewallChecks().adverts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
-        findings.addAll(KEEPALIVED_HOST.announcementTools(file, desired));
+        if (process.isPresent()) { // otherwise this is a container, which does not see the host's tools
+            findings.addAll(KEEPALIVED_HOST.announcementTools(file, desired));
+        }
         file.devices()
                 .forEach((address, device) -> NETWORKD.of(address, device, true).ifPresent(findings::add));
         if (findings.isEmpty()) {
