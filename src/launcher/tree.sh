@@ -103,6 +103,7 @@ copy_support_files() {
     install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$tree/$HOME_OF_PACKAGE/"
     install -D -m 644 -t "$tree/usr/share/weir/selinux" "$ROOT/cluster-config/weir-keepalived.cil"
     install -D -m 755 "$ROOT/packaging/restore-addresses" "$tree/usr/lib/NetworkManager/dispatcher.d/50-weir"
+    install -D -m 644 "$ROOT/packaging/network-manager.conf" "$tree/usr/lib/NetworkManager/conf.d/50-weir.conf"
     # SELinux lets keepalived run scripts only from this directory. Existing keepalived files name the two copies below.
     install -D -m 755 -t "$tree/usr/libexec/keepalived" "$ROOT"/cluster-config/weir-{ready,vips}
     install -D -m 755 "$ROOT/cluster-config/weir-ready" "$tree/usr/bin/weir-ready"

@@ -16,16 +16,19 @@ trap 'clean_up; rm -rf "$SHARED"' EXIT
 say() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
 fail() { echo "FAILED: $*" >&2; exit 1; }
 client() { ip netns exec "$PREFIX-client" curl --silent --fail --noproxy '*' --max-time 3 "$@"; }
-serves() { [[ "$(client http://192.0.2.80/) $(client 'http://[2001:db8::80]/')" == 'web web' ]]; }
+# With cached neighbour entries, the data path would serve even a VIP that the host has lost.
+serves() {
+    ip -n "$PREFIX-client" neighbour flush all
+    [[ "$(client http://192.0.2.80/) $(client 'http://[2001:db8::80]/')" == 'web web' ]]
+}
 has() { [[ $(in_machine "$1" ip -brief address show dev eth0) == *" $2/"* ]]; }
 lacks() { ! has "$@"; }
 SERVICE=(--vip 192.0.2.80 --vip 2001:db8::80 --target 10.0.0.1:80 --target '[2001:db8:1::1]:80')
 
-# Routes the backend's replies through the given host, and makes the client forget the previous owner of the VIPs.
+# Routes the backend's replies through the given host.
 route_through() {
     in_machine web ip route replace 192.0.2.0/24 via "10.0.0.$1"
     in_machine web ip -6 route replace 2001:db8::/64 via "2001:db8:1::$2"
-    ip -n "$PREFIX-client" neighbour flush all
 }
 
 # Runs a command that reconfigures a host's interfaces, and checks that Weir serves afterwards.
@@ -78,7 +81,7 @@ boot lb-2 252
 
 # shellcheck disable=SC2016 # the machine's shell expands the variables
 in_machine lb-1 sh -ec '
-    systemctl start firewalld NetworkManager
+    systemctl --quiet enable --now firewalld NetworkManager # this also enables the dispatcher
     add() { nmcli connection add type ethernet con-name "$1" ifname "$2" connection.zone "$3" \
         ipv4.method manual ipv4.addresses "$4" ipv6.method manual ipv6.addresses "$5" && nmcli connection up "$1"; }
     add clients eth0 public 192.0.2.251/24 2001:db8::251/64
