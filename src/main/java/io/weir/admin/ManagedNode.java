@@ -7,6 +7,7 @@ import io.weir.api.Persistence;
 import io.weir.api.Stats;
 import io.weir.cluster.revision.Revisions;
 import io.weir.config.FilePaths;
+import io.weir.engine.Downtime;
 import io.weir.engine.Notice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -14,7 +15,9 @@ import io.weir.model.BgpStatus;
 import io.weir.model.Change;
 import io.weir.model.IpAddress;
 import io.weir.model.MappedList;
+import io.weir.model.NodeId;
 import io.weir.model.Outage;
+import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.SourceUse;
@@ -26,6 +29,7 @@ import io.weir.stats.diagnosis.Diagnosis;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -40,6 +44,7 @@ import java.util.stream.Stream;
  * @param rebalances resets the surplus connections of overloaded targets
  * @param persistence the session persistence table, which maps clients to targets
  * @param load the open connections and limits of targets
+ * @param downtime how long a target has been down
  * @param stats connection statistics
  * @param diagnosis troubleshooting tools: lists failed connections, explains decisions and traces packets
  * @param cluster the node's cluster
@@ -47,6 +52,7 @@ import java.util.stream.Stream;
  * @param reload reloads the configuration; empty if the node has no configuration file
  * @param configurations the configuration's revision history, and how it differs from the peers' configurations
  * @param vips the node's role in each VRRP instance
+ * @param peerRoles the VRRP roles that a peer reports
  * @param bgp the announced VIPs and the BGP sessions
  * @param standby takes the node out of service
  * @param obstacles host settings that block traffic, one line each; slow to compute
@@ -64,6 +70,7 @@ public record ManagedNode(
         Rebalances rebalances,
         Persistence persistence,
         TargetLoads load,
+        Function<ProxyTarget, Downtime> downtime,
         Stats stats,
         Diagnosis diagnosis,
         Cluster cluster,
@@ -71,6 +78,7 @@ public record ManagedNode(
         Optional<Reload> reload,
         Configurations configurations,
         Supplier<Map<String, VipRole>> vips,
+        Function<NodeId, List<String>> peerRoles,
         Supplier<BgpStatus> bgp,
         Standby standby,
         Supplier<List<String>> obstacles,

@@ -222,7 +222,8 @@ public final class Node implements AutoCloseable {
         // 5. Join the cluster. The cluster service is added to the resources a second time, because resources close in
         //    reverse order, and the node must leave the cluster before the components of steps 2 to 4 are closed.
         this.shared = resources.add(
-                new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, discovery, counts),
+                new SharedConfiguration(
+                        own, stored, clusterService, local, probes::unresolved, vips::roles, discovery, counts),
                 SharedConfiguration::close);
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {

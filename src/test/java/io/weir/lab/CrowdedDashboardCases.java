@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 abstract class CrowdedDashboardCases {
 
     private static final int SPEEDUP = 10;
+    private static final String TARGET_ROWS = "#target-table tbody tr:not([data-level])";
 
     private final Browser browser;
     private final CrowdedRig crowd = new CrowdedRig();
@@ -39,30 +40,33 @@ abstract class CrowdedDashboardCases {
         openPage();
         assertThat(browser.text("#problems")).contains("40 targets of p2: unhealthy", "connection refused");
         assertThat(browser.text("#target-table .pager")).contains("1 to 25 of 1,000");
-        assertThat(browser.number("#target-table tbody tr")).isEqualTo(25);
+        assertThat(browser.number(TARGET_ROWS)).isEqualTo(25);
         assertThat(browser.run("return document.querySelector('#target-table table').ariaRowCount")
                         .asInt())
-                .isEqualTo(1001);
+                .isEqualTo(1006);
         int elements = browser.number("*");
 
         browser.click("#target-table .pager button:nth-of-type(2)");
         assertThat(browser.text("#target-table .pager")).contains("26 to 50 of 1,000");
-        assertThat(browser.run("return document.querySelector('#target-table tbody tr').ariaRowIndex")
+        assertThat(browser.run("return document.querySelector(arguments[0]).ariaRowIndex", TARGET_ROWS)
                         .asInt())
-                .isEqualTo(27);
+                .isEqualTo(28);
+        assertThat(DashboardStatisticsCases.cells(browser, "[data-level]", "Target", "State"))
+                .as("the second page repeats the totals of the whole pool")
+                .containsExactly("p2|▲ 160 of 200 up");
         assertThat(browser.number("*")).isEqualTo(elements);
 
         browser.type("#find", "10.1.3.7:");
-        assertThat(browser.number("#target-table tbody tr")).isEqualTo(1);
+        assertThat(browser.number(TARGET_ROWS)).isEqualTo(1);
         assertThat(browser.text("#target-table tbody")).contains("10.1.3.7:8080", "HTTP 503");
         browser.run("const find = document.querySelector('#find'); find.value = 'p2';"
                 + " find.dispatchEvent(new Event('input'))");
         browser.click("[data-chip=bad]");
-        assertThat(browser.number("#target-table tbody tr")).isEqualTo(25);
+        assertThat(browser.number(TARGET_ROWS)).isEqualTo(25);
         assertThat(browser.text("#target-table .pager")).contains("1 to 25 of 40");
         browser.run("[...document.querySelectorAll('.problems button')]"
                 + ".find(one => one.innerText.includes('10.1.3.7')).click()");
-        assertThat(browser.number("#target-table tbody tr")).isEqualTo(1);
+        assertThat(browser.number(TARGET_ROWS)).isEqualTo(1);
         assertThat(browser.complaints()).isEmpty();
     }
 
@@ -131,6 +135,6 @@ abstract class CrowdedDashboardCases {
         browser.keep("thousand-phone-dark");
         browser.look(360, 780, false);
         browser.keep("thousand-phone");
-        assertThat(browser.number("#target-table .spark")).isEqualTo(25);
+        assertThat(browser.number(TARGET_ROWS + " .spark")).isEqualTo(25);
     }
 }

@@ -1,7 +1,9 @@
 package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.model.Endpoint;
 import io.weir.testing.Browser;
 import io.weir.testing.Chromedriver;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the dashboard of a node under real traffic. The browser runs on the node's host. */
 abstract class DashboardCases {
 
+    private static final String PAGE = "http://127.0.0.1:8081/";
     private static final String HEALTH = ":recovery-step-sec 1 :drain-check-interval-ms 100 :health-check-enabled true"
             + " :health-check-defaults {:interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 1 :healthy-threshold 1}";
 
@@ -37,14 +40,68 @@ abstract class DashboardCases {
     }
 
     @Test
-    void the_dashboard_shows_live_rates_a_pending_drain_and_a_failed_server() throws IOException {
+    void the_dashboard_shows_totals_live_rates_a_pending_drain_and_a_failed_server() throws IOException {
         ControlSite control = shared.withNewService(2, "", HEALTH);
-        try (Browser browser = Browser.open(new On(control.site().balancer()));
-                Crowding _ = new Crowding(control)) {
-            browser.look(1440, 900, false);
-            browser.go("http://127.0.0.1:8081/");
+        try (Browser browser = Browser.open(new On(control.site().balancer()))) {
+            browser.look(1366, 768, false);
+            assertTotalsOfKnownTraffic(control, browser);
+            assertLiveUpdates(control, browser);
+        }
+    }
+
+    private static void assertTotalsOfKnownTraffic(ControlSite control, Browser browser) throws IOException {
+        Await.until(
+                "both servers have passed a check",
+                () -> control.console().weights().equals(List.of(50, 50)));
+        for (int i = 0; i < 5; i++) {
+            try (Conversation conversation = control.open()) {
+                conversation.ask("x".repeat(20_000));
+            }
+        }
+        JsonNode proxy = control.console().get("traffic").path("proxies").path(0);
+        assertThat(proxy.path("opened").asLong()).isEqualTo(5);
+        // The counters include the headers of packets, and the server echoes each request.
+        assertThat(proxy.path("volume").path("bytes-to-target").asLong()).isBetween(100_000L, 199_000L);
+        assertThat(proxy.path("volume").path("bytes-to-client").asLong()).isBetween(100_000L, 199_000L);
+
+        browser.go(PAGE);
+        browser.await("the totals are there", "document.querySelector('#target-table [data-level]')");
+        assertThat(DashboardStatisticsCases.cells(browser, "[data-level]", "Target", "Total", "Bytes in", "Bytes out"))
+                .singleElement(STRING)
+                .matches("web\\|5\\|1\\d\\d kB\\|1\\d\\d kB");
+    }
+
+    private static void assertGraphSurvivesReload(Browser browser) {
+        String times = "return import('/dashboard/history.js').then(history => history.sampleTimes())";
+        JsonNode before = browser.run(times);
+        browser.run("window.isOldPage = true; location.reload()");
+        browser.await("the page is reloaded", "!window.isOldPage && document.querySelector('.tile .line')");
+        assertThat(before).hasSizeGreaterThan(1);
+        assertThat(browser.run(times)).containsAll(before);
+        assertThat(browser.run("return document.querySelector('.tile .line').getAttribute('d')")
+                        .asText())
+                .startsWith("M");
+    }
+
+    private static void assertDowntimeOfSecondServerOnly(ControlSite control, Browser browser) {
+        JsonNode targets = control.console().get("health/web").path("targets");
+        assertThat(targets.path(0).path("down").asBoolean()).isFalse();
+        assertThat(targets.path(1).path("downtime-ms").asLong())
+                .isPositive()
+                .isGreaterThanOrEqualTo(targets.path(1).path("last-change-ms").asLong());
+        assertThat(targets.path(1).path("check-duration-ms").asDouble()).isPositive();
+        assertThat(DashboardStatisticsCases.cells(
+                        browser, "tr[data-tone=bad]:not([data-level])", "Target", "Check", "Downtime"))
+                .singleElement(STRING)
+                .matches(control.target(2) + "\\|<?[\\d.,]+ ms\\|\\d+ s down for \\d+ s");
+    }
+
+    private static void assertLiveUpdates(ControlSite control, Browser browser) throws IOException {
+        try (Crowding _ = new Crowding(control)) {
             browser.await(
                     "connections come in", "/[1-9].* \\/s/.test(document.querySelector('.tile .value')?.innerText)");
+
+            assertGraphSurvivesReload(browser);
 
             Endpoint drained = drainOneThatHasAConnection(control, browser);
             browser.await("the drain is complete", "document.querySelector('#drains').innerText.includes('drained')");
@@ -64,6 +121,7 @@ abstract class DashboardCases {
                             "drain completed " + drained,
                             "target unhealthy " + control.target(2));
             assertThat(browser.text("#path-facts")).contains("front", "Flow table");
+            assertDowntimeOfSecondServerOnly(control, browser);
             browser.keep("lab");
             assertThat(browser.complaints()).isEmpty();
             Proof.say(

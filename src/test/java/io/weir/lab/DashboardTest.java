@@ -89,6 +89,13 @@ class DashboardTest {
         }
     }
 
+    @Nested
+    class Statistics extends DashboardStatisticsCases {
+        Statistics() {
+            super(browser);
+        }
+    }
+
     private void openFirstScreen() {
         browser.go(rig.admin.url() + "/");
         browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
@@ -141,9 +148,9 @@ class DashboardTest {
         assertThat(browser.text("#problems"))
                 .contains("1 problem, 1 warning", "10.0.0.1:8080 in web: unhealthy", "connection refused");
         assertThat(browser.run("return " + row("10.0.0.1") + ".innerText").asText())
-                .contains("Unhealthy", "configured 70", ": connection refused");
+                .contains("Unhealthy", "from 70", ": connection refused");
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
-                .contains("Serving", "100", "configured 30", "took over from unhealthy targets");
+                .contains("Serving", "100", "from 30", "took over from unhealthy targets");
         assertThat(browser.text("#event-list")).contains("target unhealthy", "10.0.0.1:8080 in web");
         assertThat(browser.text("#verdict-table")).contains("no_target", "dropped");
         assertThat(browser.complaints()).isEmpty();
@@ -153,7 +160,7 @@ class DashboardTest {
     void a_target_is_shown_as_not_checked_until_a_check_has_passed() {
         openPage();
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
-                .contains("Serving, not checked");
+                .contains("Not checked");
 
         rig.engine.tell(new HealthChanged(Map.of(
                 new ProxyTarget("web", Endpoint.parse("10.0.0.2:8080")),
@@ -174,7 +181,7 @@ class DashboardTest {
                 """));
         rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
         fails("10.0.0.1:8080", "connection refused");
-        browser.look(1440, 900, false);
+        browser.look(1366, 768, false);
         openFirstScreen();
         Snapshot now = rig.operations.status();
         int index = now.targets().entrySet().stream()
@@ -194,9 +201,12 @@ class DashboardTest {
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
                 .contains("12\u00a0unanswered", "Drain", "Weight");
         assertThat(browser.text("#target-table")).contains("192.0.2.81:5432 tcp", "primary");
-        assertThat(browser.number("#target-table tbody tr")).isEqualTo(7);
+        assertThat(browser.number("#target-table tbody tr:not([data-level])")).isEqualTo(7);
         assertThat(browser.run("return document.documentElement.scrollHeight").asInt())
                 .isLessThanOrEqualTo(900);
+        JsonNode table = browser.run("return document.querySelector('#target-table table').getBoundingClientRect()");
+        assertThat(table.path("bottom").asInt()).isBetween(1, 768);
+        assertThat(table.path("right").asInt()).isBetween(1, 1366);
 
         browser.click("#failed summary");
         browser.await(
@@ -210,9 +220,9 @@ class DashboardTest {
         rig.operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
         openPage();
 
-        weigh("10.0.0.2", "5");
-        weigh("server name", "6");
-        weigh("clients of", "7");
+        weigh(row("10.0.0.2"), "5");
+        weigh(row("server name") + ".nextSibling", "6");
+        weigh(row("10.0.0.3"), "7");
 
         Proxy web = rig.operations.status().proxies().getFirst().proxy();
         assertThat(web.defaultGroup().targets()).extracting("weight").containsExactly(70, 5);
@@ -227,7 +237,7 @@ class DashboardTest {
     @Test
     void saving_a_weight_does_not_overwrite_a_concurrent_change_to_another_target() {
         openPage();
-        openWeightDialog("10.0.0.2");
+        openWeightDialog(row("10.0.0.2"));
         rig.put("/api/v1/proxies/web/weights/10.0.0.1:8080?weight=9", "");
 
         submitWeight("5");
@@ -243,13 +253,13 @@ class DashboardTest {
                 .containsExactly(9, 5);
     }
 
-    private static void weigh(String text, String weight) {
-        openWeightDialog(text);
+    private static void weigh(String row, String weight) {
+        openWeightDialog(row);
         submitWeight(weight);
     }
 
-    private static void openWeightDialog(String text) {
-        browser.run(row(text)
+    private static void openWeightDialog(String row) {
+        browser.run(row
                 + ".querySelector('button:last-child').click(); document.querySelector('#confirm-weight').value = ''");
     }
 
@@ -370,7 +380,7 @@ class DashboardTest {
         browser.await("it is live", "document.querySelector('#pulse').innerText.includes('Live')");
         rig.admin.close();
         browser.await("it is lost", "document.querySelector('#pulse').innerText.includes('last seen')");
-        assertThat(browser.text("#lost")).contains("does not answer");
+        assertThat(browser.text("#lost")).contains("is not responding");
         assertThat(browser.text("header")).doesNotContain("master");
         assertThat(browser.text("#problems-title")).startsWith("Last known: ");
         assertThat(browser.run(
@@ -486,7 +496,7 @@ class DashboardTest {
 
         assertThat(browser.text("#problems")).contains("web, server name api.example.com: all targets fail");
         assertThat(browser.text("#target-table")).contains("server name api.example.com", "clients of 192.168.0.0/16");
-        assertThat(browser.text("#hello-table")).contains("routed", "41", "No route has the name.");
+        assertThat(browser.text("#hello-table")).contains("routed", "41", "The server name matches no route.");
         browser.keep("sni-routes");
         assertThat(browser.complaints()).isEmpty();
     }

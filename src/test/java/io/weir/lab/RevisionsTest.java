@@ -10,7 +10,9 @@ import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -305,6 +307,21 @@ class RevisionsTest {
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:9090/metrics"))
                 .contains("lb_outages{kind=\"config_differs\"} 1");
         assertThat(weir(1, "cluster", "diff")).containsPattern("-> lb-2:\n.*mail.*\n.*-> its own file:\n.*mail");
+    }
+
+    @Test
+    @Order(13)
+    void the_api_reports_the_running_revision_and_the_vrrp_role_of_the_peer() throws IOException {
+        assertThat(api(1, "status", "")).contains("\"revision\":null");
+        assertThat(api(2, "status", "")).containsPattern("\"revision\":\\{\"number\":\\d+,.*\"state\":\"running\"");
+
+        for (String role : List.of("master", "backup")) {
+            String line = "INSTANCE \"clients\" " + role.toUpperCase(Locale.ROOT) + " 100\n";
+            Files.writeString(lab.file("vrrp1"), line, StandardOpenOption.WRITE);
+            Await.until(
+                    "lb-2 knows the role of lb-1",
+                    () -> api(2, "cluster/nodes", "").contains("\"peer-roles\":[\"" + role + "\"]"));
+        }
     }
 
     private static Program begin(int node, String proxies, boolean revisions) {

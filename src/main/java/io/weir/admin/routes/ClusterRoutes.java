@@ -38,7 +38,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
                         .returns(ClusterView.class, _ -> ClusterViews.status(cluster)),
                 Route.get("cluster/nodes", "List the cluster's nodes by id")
                         .answers(new Shape.MapOf(Shape.of(ClusterNodeView.class)))
-                        .by(request -> RouteResponse.ok(ClusterViews.nodes(cluster))),
+                        .by(request -> RouteResponse.ok(ClusterViews.nodes(cluster, node.peerRoles()))),
                 Route.delete(
                                 "cluster/nodes/{node}",
                                 "Forget a node that is dead or has left, on this node and its running peers")

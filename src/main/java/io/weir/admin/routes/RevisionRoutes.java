@@ -115,6 +115,15 @@ public record RevisionRoutes(ManagedNode node) {
                 of(node).secondsLeft());
     }
 
+    /** The revision that the node runs; empty if revisions are off. */
+    static Optional<RevisionView> running(ManagedNode node) {
+        return node.configurations()
+                .revisions()
+                .map(Revisions::view)
+                .flatMap(view -> view.history().get(view.running()))
+                .map(header -> view(header, "running"));
+    }
+
     private static RevisionView view(Header header, String state) {
         Revision.Origin origin = header.origin();
         return new RevisionView(

@@ -3,6 +3,7 @@ package io.weir.admin.routes;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.EventStreams.StreamsView;
+import io.weir.admin.routes.RevisionRoutes.RevisionView;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.InterfaceView;
@@ -77,6 +78,7 @@ public final class StatusRoutes {
      * @param obstacles host settings that block traffic, and how to fix them; at most 30 s old
      * @param outages the current problems
      * @param events the numbers of connected and dropped clients of the event stream ({@code GET events})
+     * @param revision the revision that the node runs; null if revisions are off
      */
     public record StatusView(
             boolean running,
@@ -101,7 +103,8 @@ public final class StatusRoutes {
             List<SourceView> sources,
             List<String> obstacles,
             List<OutageView> outages,
-            StreamsView events) {}
+            StreamsView events,
+            Optional<RevisionView> revision) {}
 
     /**
      * An ongoing problem of the node.
@@ -243,7 +246,8 @@ public final class StatusRoutes {
                 sources.get().stream().map(SourceView::of).toList(),
                 obstacles(outages),
                 outages.stream().map(OutageView::of).toList(),
-                events.view());
+                events.view(),
+                RevisionRoutes.running(node));
     }
 
     /**

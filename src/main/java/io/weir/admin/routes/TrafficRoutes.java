@@ -13,15 +13,25 @@ import io.weir.stats.FailureCount;
 import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
 
 /** HTTP routes for traffic counters and latencies. */
-public record TrafficRoutes(ManagedNode node) {
+public final class TrafficRoutes {
 
     private static final double MICROS_PER_MS = 1e3;
+
+    private final ManagedNode node;
+    private final String runId = Long.toHexString(new Random().nextLong());
+    private final long started = System.nanoTime();
+
+    TrafficRoutes(ManagedNode node) {
+        this.node = node;
+    }
 
     /**
      * A target's traffic counters. A counter that decreases has been reset.
@@ -43,6 +53,12 @@ public record TrafficRoutes(ManagedNode node) {
      * @param volume open connections and traffic through this proxy
      */
     public record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
+
+    /**
+     * A proxy's totals. Each target counts once, even if several routes use it. A removed target counts until its last
+     * connection has ended.
+     */
+    public record ProxyTrafficView(String proxyName, long opened, VolumeView volume) {}
 
     /**
      * @param targetId the target's address and port; null for connections that failed before a target was chosen
@@ -67,6 +83,8 @@ public record TrafficRoutes(ManagedNode node) {
      * @param failures nonzero counts of failed connections
      * @param tables the fill level of each data path table, by name
      * @param eventsLost connection events lost because the buffer was full
+     * @param runId an id that differs between nodes and changes with each start. Compare counters only within one run
+     * @param uptimeMs when the counters were read, in milliseconds since the start
      */
     public record TrafficView(
             long opened,
@@ -74,7 +92,10 @@ public record TrafficRoutes(ManagedNode node) {
             List<TargetTrafficView> targets,
             List<FailureView> failures,
             Map<String, Table> tables,
-            long eventsLost) {}
+            long eventsLost,
+            List<ProxyTrafficView> proxies,
+            String runId,
+            long uptimeMs) {}
 
     /** @param count the number of samples that do not exceed {@code upToMs} */
     record BucketView(double upToMs, long count) {}
@@ -109,6 +130,7 @@ public record TrafficRoutes(ManagedNode node) {
 
     /** Reads all traffic counters. This is expensive, so only one request is handled at a time. */
     private synchronized TrafficView traffic() {
+        long uptimeMs = (System.nanoTime() - started) / 1_000_000;
         Stats stats = node.stats();
         Map<ProxyTarget, Traffic> byProxy = stats.trafficByProxy();
         TargetTraffic traffic = stats.traffic();
@@ -127,7 +149,22 @@ public record TrafficRoutes(ManagedNode node) {
                         .map(count -> FailureView.of(count, node.diagnosis()))
                         .toList(),
                 new TreeMap<>(stats.tables()),
-                stats.lostEvents());
+                stats.lostEvents(),
+                proxyTotals(traffic.opened(), byProxy),
+                runId,
+                uptimeMs);
+    }
+
+    private List<ProxyTrafficView> proxyTotals(Map<ProxyTarget, Long> opened, Map<ProxyTarget, Traffic> traffic) {
+        Map<String, Long> connections = new HashMap<>();
+        Map<String, Traffic> volumes = new HashMap<>();
+        opened.forEach((target, count) -> connections.merge(target.proxy(), count, Long::sum));
+        traffic.forEach((target, volume) -> volumes.merge(target.proxy(), volume, Traffic::plus));
+        return node.operations().status().proxies().stream()
+                .map(proxy -> proxy.proxy().name())
+                .map(name -> new ProxyTrafficView(
+                        name, connections.getOrDefault(name, 0L), view(volumes.getOrDefault(name, Traffic.NONE))))
+                .toList();
     }
 
     private static VolumeView view(Traffic traffic) {

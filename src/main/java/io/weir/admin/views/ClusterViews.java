@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 public final class ClusterViews {
 
@@ -95,6 +96,8 @@ public final class ClusterViews {
      * @param sinceMs the time spent in the current state
      * @param inSync whether this node has received the listed node's target states and connections
      * @param shadows the number of the listed node's connections that are replicated to this node
+     * @param peerRoles the peer's distinct VRRP roles, such as {@code master}. Empty for this node, and for a peer that
+     *     is not alive, has no VRRP or is too old to report its roles
      */
     public record ClusterNodeView(
             String name,
@@ -104,7 +107,8 @@ public final class ClusterViews {
             String address,
             long sinceMs,
             boolean inSync,
-            long shadows) {}
+            long shadows,
+            List<String> peerRoles) {}
 
     /**
      * @param inSync whether this node has received the target states and connections of all peers
@@ -180,17 +184,18 @@ public final class ClusterViews {
                 flows.otherVersion());
     }
 
-    public static Map<String, ClusterNodeView> nodes(Cluster cluster) {
+    public static Map<String, ClusterNodeView> nodes(Cluster cluster, Function<NodeId, List<String>> peerRoles) {
         ClusterStatus status = cluster.status();
         Map<String, ClusterNodeView> nodes = new LinkedHashMap<>();
         status.nodes().stream()
                 .sorted(Comparator.comparing(ClusterNode::node))
-                .forEach(
-                        node -> nodes.putIfAbsent(node.node().name(), node(status, node, cluster.nameOf(node.node()))));
+                .forEach(node -> nodes.putIfAbsent(
+                        node.node().name(),
+                        node(status, node, cluster.nameOf(node.node()), peerRoles.apply(node.node()))));
         return nodes;
     }
 
-    private static ClusterNodeView node(ClusterStatus status, ClusterNode node, String name) {
+    private static ClusterNodeView node(ClusterStatus status, ClusterNode node, String name, List<String> roles) {
         boolean self = status.node().equals(Optional.of(node.node()));
         return new ClusterNodeView(
                 name,
@@ -200,7 +205,8 @@ public final class ClusterViews {
                 node.address(),
                 node.since().toMillis(),
                 node.state().isPresent() && (self || status.isInSync(node.node())),
-                peer(status, node.node()).shadows());
+                peer(status, node.node()).shadows(),
+                !self && node.state() == ClusterNode.State.ALIVE ? roles : List.of());
     }
 
     private static ReplicationStatus.Peer peer(ClusterStatus status, NodeId node) {

@@ -6,6 +6,7 @@ import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
 import io.weir.engine.BackupMarks;
 import io.weir.engine.CircuitStatus;
+import io.weir.engine.Downtime;
 import io.weir.engine.DrainStatus;
 import io.weir.engine.GroupName;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -21,10 +22,13 @@ import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.TargetOptions;
+import io.weir.model.TargetSource;
 import io.weir.policy.Cause;
 import io.weir.policy.Exclusion;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.Weights;
+import io.weir.probe.CheckResult;
+import io.weir.probe.HealthProber.Standing;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 public final class TargetViews {
@@ -56,6 +61,11 @@ public final class TargetViews {
      * @param reason a text that explains the effective weight; programs should use {@code reasonKind} and {@code cause}
      * @param cause why the target is excluded, or null. If all targets are down and still used, why this one is down
      * @param openConnections the connections that count against the target's limit; null without a limit
+     * @param discovered whether the target comes from a file or from SRV records
+     * @param checkDurationMs the duration of this node's last check, passed or failed; null if there is none
+     * @param down whether the target is unhealthy and not forced up, is forced down, or has an open circuit
+     * @param downtimeMs the total time that the target has been down since the node started
+     * @param lastChangeMs the time since {@code down} last changed; null if the target has never been down
      */
     public record TargetHealthView(
             String targetId,
@@ -77,7 +87,12 @@ public final class TargetViews {
             Optional<Cause> cause,
             boolean backup,
             Optional<Integer> openConnections,
-            Optional<Integer> maxConnections) {}
+            Optional<Integer> maxConnections,
+            boolean discovered,
+            Optional<Double> checkDurationMs,
+            boolean down,
+            long downtimeMs,
+            Optional<Long> lastChangeMs) {}
 
     enum ReasonKind {
         CONFIGURED,
@@ -181,6 +196,8 @@ public final class TargetViews {
             Optional<Integer> limit =
                     Optional.of(node.load().limit(status.index())).filter(most -> most > 0);
             Optional<Integer> open = limit.map(_ -> node.load().open(status.index()));
+            Downtime downtime =
+                    known.map(TargetHealth::target).map(node.downtime()).orElse(Downtime.NONE);
             return new TargetHealthView(
                     status.endpoint()
                             .map(Endpoint::toString)
@@ -207,7 +224,12 @@ public final class TargetViews {
                     cause(status.reason()),
                     isBackup,
                     open,
-                    limit);
+                    limit,
+                    TargetSource.of(status.target().destination()).isPresent(),
+                    known.flatMap(TargetHealth::checks).flatMap(Standing::last).flatMap(TargetViews::durationMs),
+                    downtime.isDown(),
+                    downtime.totalMs(),
+                    downtime.lastChangeMs());
         }
 
         private ReasonKind kind(Weights.Reason reason) {
@@ -245,6 +267,15 @@ public final class TargetViews {
             }
             return String.join("; ", parts);
         }
+    }
+
+    private static Optional<Double> durationMs(CheckResult result) {
+        Optional<Duration> duration = switch (result) {
+            case CheckResult.Passed passed -> Optional.of(passed.latency());
+            case CheckResult.Failed failed -> Optional.of(failed.latency());
+            case CheckResult.NotMade _ -> Optional.empty();
+        };
+        return duration.map(time -> TimeUnit.MICROSECONDS.convert(time) / 1e3);
     }
 
     private static String load(int open, int limit) {

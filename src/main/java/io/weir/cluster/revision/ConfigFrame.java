@@ -45,8 +45,12 @@ public sealed interface ConfigFrame {
 
     record Copy(Revision revision) implements ConfigFrame {}
 
-    /** A hash of the sender's running configuration. Sent every second, even if configuration sharing is off. */
-    record Serves(String fingerprint, boolean hasRevisions) implements ConfigFrame {}
+    /**
+     * A hash of the sender's running configuration. Sent every second, even if configuration sharing is off.
+     *
+     * @param roles the sender's distinct VRRP roles, for display only; empty if an older version omits them
+     */
+    record Serves(String fingerprint, boolean hasRevisions, List<String> roles) implements ConfigFrame {}
 
     /** Maps the hash of each source to the hash of its targets. A node with sources sends this every second. */
     record Discovers(Map<String, String> lists) implements ConfigFrame {}
@@ -67,7 +71,8 @@ public sealed interface ConfigFrame {
             case Verdict(var id, var refusal, var stranded) -> List.of("verdict", id, refusal, pairs(stranded));
             case Want(var ids) -> List.of("want", String.join(" ", ids));
             case Copy(var revision) -> List.of("copy", revision.stored());
-            case Serves(var hash, var hasRevisions) -> List.of("serves", hash, String.valueOf(hasRevisions));
+            case Serves(var hash, var hasRevisions, var roles) ->
+                List.of("serves", hash, String.valueOf(hasRevisions), String.join(" ", roles));
             case Discovers(var lists) -> List.of("discovers", pairs(lists));
             case Show() -> List.of("show");
             case Served(var text) -> List.of("served", text);
@@ -128,7 +133,9 @@ public sealed interface ConfigFrame {
                                 .collect(Collectors.toMap(pair -> pair[0], pair -> Long.valueOf(pair[1]), Long::sum)));
             case "want" -> new Want(words(texts.get(1)));
             case "copy" -> new Copy(Revision.parse(texts.get(1)));
-            case "serves" -> new Serves(texts.get(1), Boolean.parseBoolean(texts.get(2)));
+            case "serves" ->
+                new Serves(
+                        texts.get(1), Boolean.parseBoolean(texts.get(2)), words(texts.size() > 3 ? texts.get(3) : ""));
             case "discovers" ->
                 new Discovers(words(texts.get(1)).stream()
                         .map(pair -> pair.split("=", 2))

@@ -209,6 +209,11 @@ public record State(
                 steering);
     }
 
+    /** Lists all targets that keep their runtime state; empty until the configuration is known. */
+    public Optional<Set<ProxyTarget>> configuredTargets() {
+        return desired.map(known -> ConfiguredTargets.of(known, observed));
+    }
+
     /** Discards the runtime state of targets that are no longer configured. */
     State withConfiguredTargetsOnly() {
         if (ConditionCopies.isEmpty(conditions) && peers.isEmpty() && checks.isEmpty() || desired.isEmpty()) {

@@ -1,6 +1,7 @@
 package io.weir.engine.loop;
 
 import io.weir.engine.DataplaneException;
+import io.weir.engine.Downtime;
 import io.weir.engine.Notice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RouteChange;
@@ -13,6 +14,7 @@ import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.TargetCounters;
 import io.weir.model.Feed;
 import io.weir.model.Interrupts;
+import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +39,8 @@ public final class Engine implements AutoCloseable {
     private final Feed<Notice> notices = new Feed<>();
     private final Feed<List<RouteChange>> routes = new Feed<>();
     private final Mailbox mailbox = new Mailbox();
-    private final SnapshotPublisher publisher = new SnapshotPublisher(notices, routes);
+    private final Downtimes downtimes;
+    private final SnapshotPublisher publisher;
 
     /** Only the engine's thread may use this object. */
     private final Reconciliation reconciliation;
@@ -49,6 +52,8 @@ public final class Engine implements AutoCloseable {
     /** The clock must be monotonic and count milliseconds. */
     public Engine(
             Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
+        this.downtimes = new Downtimes(clock);
+        this.publisher = new SnapshotPublisher(notices, routes, downtimes);
         this.reconciliation = new Reconciliation(dataplane, activeFlows, tallies, publisher, outbox);
         this.clock = clock;
     }
@@ -75,6 +80,10 @@ public final class Engine implements AutoCloseable {
 
     public Snapshot snapshot() {
         return publisher.latest();
+    }
+
+    public Downtime downtime(ProxyTarget target) {
+        return downtimes.of(target);
     }
 
     /** Returns the immutable internal state from which the latest snapshot was made. */

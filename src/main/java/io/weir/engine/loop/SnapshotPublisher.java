@@ -30,15 +30,17 @@ final class SnapshotPublisher {
 
     private final Feed<Notice> notices;
     private final Feed<List<RouteChange>> routes;
+    private final Downtimes downtimes;
     private volatile Snapshot latest = Snapshot.NONE;
     private volatile State latestState = State.UNKNOWN;
     private long errors;
     private long refusals;
     private Optional<String> lastError = Optional.empty();
 
-    SnapshotPublisher(Feed<Notice> notices, Feed<List<RouteChange>> routes) {
+    SnapshotPublisher(Feed<Notice> notices, Feed<List<RouteChange>> routes, Downtimes downtimes) {
         this.notices = notices;
         this.routes = routes;
+        this.downtimes = downtimes;
     }
 
     Snapshot latest() {
@@ -82,6 +84,7 @@ final class SnapshotPublisher {
     /** Publishes the next snapshot, but does not wake the threads that wait for it. Call {@link #wake} for that. */
     void publish(State state, Optional<ImagePlan> plan, Installer installer) {
         Snapshot before = latest;
+        downtimes.update(latestState, state);
         latestState = state;
         latest = new Snapshot(
                 before.generation() + 1,

@@ -10,6 +10,7 @@ import io.weir.model.Desired;
 import io.weir.model.Hashes;
 import io.weir.model.NodeId;
 import io.weir.node.discovery.Discovery;
+import io.weir.policy.VipRole;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,13 +23,17 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares this node's configuration with each peer's, by exchanging hashes every second and full texts on demand. */
+/**
+ * Compares this node's configuration with each peer's, by exchanging hashes every second and full texts on demand. The
+ * message with the hash also carries the node's VRRP roles.
+ */
 final class Comparison implements AutoCloseable {
 
     private static final long TIMEOUT_SECONDS = 10;
 
     private final ConfigLinks links;
     private final Supplier<Desired> configuration;
+    private final Supplier<Map<String, VipRole>> vipRoles;
     private final Map<NodeId, ConfigFrame.Serves> peerReports = new ConcurrentHashMap<>();
     private final Map<NodeId, CompletableFuture<String>> pendingRequests = new ConcurrentHashMap<>();
     private final Discovery discovery;
@@ -37,7 +42,12 @@ final class Comparison implements AutoCloseable {
     private Optional<Desired> fingerprinted = Optional.empty();
     private volatile String fingerprint = "";
 
-    Comparison(ConfigLinks links, Supplier<Desired> configuration, Discovery discovery) {
+    Comparison(
+            ConfigLinks links,
+            Supplier<Desired> configuration,
+            Supplier<Map<String, VipRole>> vipRoles,
+            Discovery discovery) {
+        this.vipRoles = vipRoles;
         this.discovery = discovery;
         this.links = links;
         this.configuration = configuration;
@@ -52,12 +62,27 @@ final class Comparison implements AutoCloseable {
             fingerprint = Hashes.fingerprint(text(present));
             fingerprinted = Optional.of(present);
         }
+        List<String> roles = ownRoles();
         peers.forEach(peer -> links.send(
-                peer, new ConfigFrame.Serves(fingerprint, present.settings().revisions()).bytes()));
+                peer, new ConfigFrame.Serves(fingerprint, present.settings().revisions(), roles).bytes()));
         Map<String, String> lists = listings.update(discovery.sources(), discovery.listings(), peers, now());
         if (!lists.isEmpty()) {
             peers.forEach(peer -> links.send(peer, new ConfigFrame.Discovers(lists).bytes()));
         }
+    }
+
+    private List<String> ownRoles() {
+        return vipRoles.get().values().stream()
+                .map(VipRole::word)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    List<String> rolesOf(NodeId peer) {
+        return Optional.ofNullable(peerReports.get(peer))
+                .map(ConfigFrame.Serves::roles)
+                .orElse(List.of());
     }
 
     private static long now() {

@@ -21,6 +21,7 @@ import io.weir.model.Settings;
 import io.weir.node.discovery.Discovery;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.problems.OutageWatch;
+import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -56,6 +58,7 @@ public final class SharedConfiguration implements AutoCloseable {
             Optional<ClusterService> cluster,
             EngineOperations engine,
             UnaryOperator<Set<String>> unresolved,
+            Supplier<Map<String, VipRole>> vipRoles,
             Discovery discovery,
             DataPathCounts counts) {
         start.ifPresent(stored -> stored.storeFirst(own));
@@ -63,7 +66,7 @@ public final class SharedConfiguration implements AutoCloseable {
         this.membership = cluster.map(ClusterService::membership);
         this.engine = engine;
         this.comparison = membership.map(members -> new Comparison(
-                members.configs(), () -> engine.status().desired().orElseThrow(), discovery));
+                members.configs(), () -> engine.status().desired().orElseThrow(), vipRoles, discovery));
         String self = membership
                 .map(members -> members.nameOf(members.self()))
                 .or(NodeNames::ofThisHost)
@@ -129,6 +132,11 @@ public final class SharedConfiguration implements AutoCloseable {
                 .forEach(peer ->
                         found.put(members.nameOf(peer), comparison.orElseThrow().difference(peer))));
         return found;
+    }
+
+    /** Returns the VRRP roles that a live peer last reported; empty if they are unknown. */
+    public List<String> rolesOf(NodeId peer) {
+        return comparison.map(peers -> peers.rolesOf(peer)).orElse(List.of());
     }
 
     /** Registers the detectors for configuration mismatches between nodes, and for problems with revisions. */

@@ -27,7 +27,7 @@ async function send(path, options) {
   try {
     return await fetch(ROOT + path, { cache: 'no-store', credentials: 'omit', redirect: 'error', ...options });
   } catch (failed) {
-    throw new Unreachable(failed.name === 'TimeoutError' ? `no answer within ${TIMEOUT_MS / 1000} s` : 'cannot be reached');
+    throw new Unreachable(failed.name === 'TimeoutError' ? `did not respond within ${TIMEOUT_MS / 1000} s` : 'cannot be reached');
   }
 }
 
@@ -54,7 +54,7 @@ export async function call(method, path, body) {
   try {
     return await response.json();
   } catch {
-    throw new Unreachable('its response was cut off');
+    throw new Unreachable('sent an incomplete response');
   }
 }
 

@@ -30,7 +30,7 @@ function roleOf(status) {
   const roles = [...new Set(status.vips.map((vip) => vip.role))];
   if (status.outages.some((outage) => outage.kind === 'standby')) return ['warn', 'standby'];
   if (roles.length) return [roles.length === 1 ? (ROLES[roles[0]] ?? 'none') : 'note', roles.join(' and ')];
-  if (status.announcements.length) return status.announcements.some((vip) => vip.announced) ? ['good', 'active by BGP'] : ['warn', 'withdrawn from BGP'];
+  if (status.announcements.length) return status.announcements.some((vip) => vip.announced) ? ['good', 'announced over BGP'] : ['warn', 'withdrawn from BGP'];
   return ['none', 'no VRRP or BGP'];
 }
 
@@ -40,8 +40,8 @@ function failoverOf(cluster) {
   const sync = cluster.sync;
   if (cluster['cluster-size'] < 2) return ['bad', 'No peer: if this node fails, all connections are lost'];
   if (sync.capacity === 0) return ['warn', 'Connections are not replicated: a failover can lose them'];
-  if (!sync['in-sync']) return ['warn', 'Still synchronising: a failover can lose connections'];
-  return sync.unprotected ? ['note', `A failover now would lose ${count(sync.unprotected)} of ${plural(sync.own, 'connection')}`] : ['good', 'A failover would lose nothing'];
+  if (!sync['in-sync']) return ['warn', 'Still synchronizing: a failover can lose connections'];
+  return sync.unprotected ? ['note', `A failover now would lose ${count(sync.unprotected)} of ${plural(sync.own, 'connection')}`] : ['good', 'A failover would lose no connections'];
 }
 
 function summary(sync) {
@@ -57,7 +57,7 @@ function fillNode(element, node, ageMs) {
   const isPresent = node.state === 'alive' || node.state === 'suspected';
   setAttribute(element, 'data-tone', node.state === 'alive' && !node['in-sync'] ? 'warn' : TONES[node.state]);
   setText(head.firstChild, node.name);
-  setText(head.lastChild, node.self ? 'this node' : `${node.state}${isPresent && !node['in-sync'] ? ', not in sync' : ''}`);
+  setText(head.lastChild, node.self ? 'this node' : `${node.state}${isPresent && !node['in-sync'] ? ', not synchronized' : ''}`);
   setText(held, node.self ? NOTHING : `${count(node.shadows)} of its connections replicated here`);
   setText(where, `${node.address}, for ${span(node['since-ms'] + ageMs)}`);
 }

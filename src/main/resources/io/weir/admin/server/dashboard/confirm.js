@@ -54,7 +54,7 @@ function askDrain(row, action, rows) {
   setText(
     byId('confirm-text'),
     isDrain
-      ? `It gets no new connections. ${row.active ? `Its ${plural(row.active, 'connection continues', 'connections continue')}.` : 'It has no connections now.'}`
+      ? `It gets no new connections. ${row.counters.open ? `Its ${plural(row.counters.open, 'connection continues', 'connections continue')}.` : 'It has no connections now.'}`
       : 'It gets its share of new connections again.',
   );
   const caution = byId('confirm-caution');

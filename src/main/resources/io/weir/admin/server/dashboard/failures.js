@@ -13,7 +13,7 @@ export function start() {
       lines('Client', 'wide', (one) => one.client),
       lines('Proxy', 'wide', (one) => one.proxy ?? NOTHING, (one) => `${one.vip} ${one.protocol}`),
       lines('Target', 'wide', (one) => one.target ?? NOTHING),
-      lines('Why', 'wide', (one) => one.failure + (one.pending ? ' so far' : ''), (one) => one.meaning),
+      lines('Reason', 'wide', (one) => one.failure + (one.pending ? ' so far' : ''), (one) => one.meaning),
     ],
     perPage: 10,
     empty: 'No connection has failed.',

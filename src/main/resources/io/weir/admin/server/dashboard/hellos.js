@@ -8,14 +8,14 @@ const FALLBACK = 'source routes or default target';
 
 /** What each outcome means, and where its connections went. */
 const OUTCOMES = {
-  routed: ['A route has the name.', 'the SNI route'],
-  unknown_name: ['No route has the name.', FALLBACK],
+  routed: ['The server name matches a route.', 'the SNI route'],
+  unknown_name: ['The server name matches no route.', FALLBACK],
   no_name: ['The client sent no server name, as when it connects to an IP address.', FALLBACK],
   unreadable: ['The hello is malformed, or the server name is too far into it.', FALLBACK],
   not_tls: ['The client uses another protocol.', FALLBACK],
   silent: ['The client sent nothing in time.', FALLBACK],
   incomplete: ['The hello began, but the server name did not arrive in time.', FALLBACK],
-  abandoned: ['The client gave up first.', 'no target'],
+  abandoned: ['The client closed the connection before it sent a server name.', 'no target'],
   evicted: ['Too many hellos were waiting, so a newer one evicted this one.', 'no target'],
 };
 

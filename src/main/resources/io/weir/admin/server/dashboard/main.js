@@ -9,9 +9,11 @@ import * as events from './events.js';
 import * as failures from './failures.js';
 import { rowsOf } from './model.js';
 import * as hellos from './hellos.js';
+import * as history from './history.js';
 import * as path from './path.js';
 import * as poll from './poll.js';
 import * as problems from './problems.js';
+import * as summary from './summary.js';
 import * as targets from './targets.js';
 import * as tiles from './tiles.js';
 import { plural, span } from './words.js';
@@ -23,7 +25,6 @@ const WHY = 'weir-why';
 
 let act = null;
 let again = () => {};
-let counted = null;
 
 function pulse(tone, text) {
   setAttribute(byId('pulse'), 'data-tone', tone);
@@ -52,13 +53,13 @@ async function open() {
   targets.start(act);
   failures.start();
   confirm.start(() => again());
-  again = poll.start(onPoll, (refusal) => leave(refusal.message));
+  again = poll.start(render, (refusal) => leave(refusal.message));
   events.listen(onEvent);
   setInterval(render, TICK_MS);
 }
 
 function askForKey(why) {
-  pulse('none', 'locked');
+  pulse('none', 'Signed out');
   show(byId('sign-in'), true);
   setText(byId('key-error'), why);
   byId('key').focus();
@@ -67,6 +68,7 @@ function askForKey(why) {
 /** Forgets the key and reloads the page, keeping only the reason for display. */
 function leave(why) {
   forgetKey();
+  history.clear();
   sessionStorage.setItem(WHY, why);
   location.reload();
 }
@@ -88,14 +90,6 @@ function onEvent(event) {
   }, EVENT_PAUSE_MS);
 }
 
-function onPoll() {
-  if (poll.isKnown() && counted !== poll.seen.traffic) {
-    counted = poll.seen.traffic;
-    tiles.sample(counted, poll.seen.trafficAt);
-  }
-  render();
-}
-
 function render() {
   const lost = poll.lostFor();
   const isLive = poll.isKnown() && lost === null;
@@ -111,13 +105,13 @@ function render() {
     pulse('good', 'Live');
     setText(byId('lost'), '');
   } else {
-    pulse('bad', `Lost, last seen ${span(lost)} ago`);
-    setText(byId('lost'), 'The node does not answer. This is its last known state; it may still be forwarding connections.');
+    pulse('bad', `Unreachable, last seen ${span(lost)} ago`);
+    setText(byId('lost'), 'The node is not responding. This is its last known state; it may still be forwarding connections.');
   }
   seen.rows = rowsOf(seen);
-  for (const row of seen.rows) row.rate = seen.targetRates.of(row.pair);
   const bad = problems.render(seen, isLive, targets.find);
-  tiles.render(isLive);
+  summary.render(seen);
+  tiles.render(seen, isLive);
   aside.render(seen, isLive, act);
   cluster.render(seen, isLive);
   targets.render(seen, isLive);
@@ -125,7 +119,7 @@ function render() {
   path.render(seen, isLive);
   setText(byId('about'), `${seen.status.version}, up ${span(seen.status['uptime-ms'])}, ${plural(seen.status.proxies, 'proxy', 'proxies')}, ${plural(seen.status.targets, 'target')}`);
   setText(byId('host'), seen.status.host);
-  document.title = `${isLive ? (bad ? `(${bad}) ` : '') : 'Lost: '}${seen.status.host} · Weir`;
+  document.title = `${isLive ? (bad ? `(${bad}) ` : '') : 'Unreachable: '}${seen.status.host} · Weir`;
   performance.clearMeasures('render');
   performance.measure('render', { start, end: performance.now() });
 }
@@ -137,4 +131,6 @@ byId('key-form').addEventListener('submit', (event) => {
   open();
 });
 byId('forget').addEventListener('click', () => leave(''));
+addEventListener('pagehide', history.save);
+history.restore();
 open();

@@ -1,5 +1,7 @@
 // Joins the API's data about each target into one row, and derives the target's overall state.
 
+import { lastOf, seriesOf } from './history.js';
+
 /** The states of a target, worst first, each with its tone, symbol and label. */
 const STATES = {
   failing: ['bad', '✕', 'Failing, still used'],
@@ -15,7 +17,7 @@ const STATES = {
   heldOpen: ['note', '◌', 'Circuit forced open'],
   down: ['note', '◌', 'Forced down'],
   serving: ['good', '●', 'Serving'],
-  unchecked: ['good', '?', 'Serving, not checked'],
+  unchecked: ['good', '?', 'Not checked'],
   spare: ['good', '○', 'Standing by'],
 };
 
@@ -61,6 +63,14 @@ function routeOf(target) {
   return target.source ? `clients of ${target.source}` : '';
 }
 
+export const NO_COUNTERS = { open: null, opened: null, bytesIn: null, bytesOut: null };
+
+/** @param traffic the API's counters of a target or a proxy; undefined if it has none */
+export function countersOf(traffic) {
+  if (!traffic) return NO_COUNTERS;
+  return { open: traffic.volume.open, opened: traffic.opened, bytesIn: traffic.volume['bytes-to-target'], bytesOut: traffic.volume['bytes-to-client'] };
+}
+
 /** One row for each target of each group, in the order of the configuration. */
 export function rowsOf(seen) {
   const drains = byPair(seen.drains);
@@ -75,6 +85,7 @@ export function rowsOf(seen) {
       const drain = drains.get(key);
       const circuit = circuits.get(key);
       const route = routeOf(target);
+      const series = seriesOf(`target|${key}`);
       rows.push({
         key: `${key}|${route}|${index}`,
         pair: key,
@@ -87,9 +98,8 @@ export function rowsOf(seen) {
         name: [target.name, target.destination === target['target-id'] ? '' : target.destination].filter(Boolean).join(', '),
         source: target.source,
         hostname: target['sni-hostname'],
-        listen: seen.listeners.get(name) ?? '',
+        isDiscovered: target.discovered,
         failures: failures.get(key) ?? [],
-        unserved: failures.get(pair(name, '')) ?? [],
         weight: target['effective-weight'],
         configured: target['original-weight'],
         reason: target.reason,
@@ -100,7 +110,13 @@ export function rowsOf(seen) {
         since: target['since-ms'],
         drain,
         circuit,
-        active: traffic.get(key)?.volume.open ?? null,
+        checkMs: target['check-duration-ms'],
+        isDown: target.down,
+        downtimeMs: target['downtime-ms'],
+        lastChangeMs: target['last-change-ms'],
+        counters: countersOf(traffic.get(key)),
+        series,
+        rate: lastOf(series),
         state: stateOf(target, drain, circuit),
         order: rows.length,
       });

@@ -1,6 +1,7 @@
 // The data path panel: attached interfaces, table usage, and packets that were not forwarded normally.
 
 import { byId, make, setText } from './dom.js';
+import { lastOf, seriesOf } from './history.js';
 import { OUTCOMES, meaningOf, toneOf } from './reasons.js';
 import { Table, lines, pace, showPace } from './table.js';
 import { count, percent, plural, rate, short } from './words.js';
@@ -12,11 +13,11 @@ export function render(seen, isLive) {
   facts(seen);
   const rows = seen.status.verdicts.map((verdict) => ({
     ...verdict,
-    rate: seen.verdictRates.of(verdict.reason),
+    series: seriesOf(`verdict|${verdict.reason}`),
     isLive,
   }));
   rows.forEach((row) => {
-    row.now = isLive ? (row.rate?.last ?? null) : null;
+    row.now = isLive ? lastOf(row.series) : null;
     row.tone = row.now > 0 ? toneOf(row) : null;
   });
   const weight = (row) => (row.tone === 'bad' ? 2 : row.tone === 'warn' ? 1 : 0);
@@ -45,11 +46,11 @@ function facts(seen) {
 
 function build() {
   const now = {
-    title: 'Now',
+    title: 'Rate',
     className: '',
     create: pace,
     update: (cell, row) => {
-      showPace(cell, rate(row.now, ' /s'), row.rate);
+      showPace(cell, rate(row.now, ' /s'), row.series);
     },
   };
   return new Table(byId('verdict-table'), {

@@ -1,7 +1,7 @@
 // Polls the node's state, and tracks when the node last answered.
 
 import { get } from './api.js';
-import { Rates } from './series.js';
+import * as history from './history.js';
 
 const PERIOD_MS = 2000;
 const LOST_MS = 6000;
@@ -15,12 +15,6 @@ const SLOW_MS = 10000;
 
 /** The configuration is large and rarely changes. */
 const CONFIG_MS = 30000;
-
-/**
- * Failures that indicate a problem with the target. The other kinds are normal on the Internet, or appear as drop
- * reasons.
- */
-export const TARGET_FAILURES = ['refused', 'unanswered'];
 
 /** The latest data from the node. */
 export const seen = {
@@ -37,13 +31,10 @@ export const seen = {
   nodes: {},
   /** When the cluster status was last fetched, by performance.now(). */
   clusterAt: 0,
-  /** When the counters were last fetched, by performance.now(). */
-  trafficAt: 0,
   /** When the targets were last fetched, by performance.now(). */
   targetsAt: 0,
-  targetRates: new Rates(),
-  failureRates: new Rates(),
-  verdictRates: new Rates(),
+  /** The nonzero counts of failed connections by failureKey(), each with the node's uptime at its last increase. */
+  failureCounts: new Map(),
 };
 
 let lastSeen = null;
@@ -93,18 +84,20 @@ async function fetchState() {
   const [status, traffic] = await Promise.all([get('status'), get('traffic')]);
   const now = performance.now();
   const isOld = now - seen.targetsAt > SLOW_MS;
-  if (generation !== status.generation || isOld || seen.drains.some((drain) => drain.status === 'draining')) {
+  const isNewRun = traffic['run-id'] !== seen.traffic?.['run-id'];
+  if (isNewRun || generation !== status.generation || isOld || seen.drains.some((drain) => drain.status === 'draining')) {
     const [health, drains, circuits, dns] = await Promise.all(['health', 'drains', 'circuits', 'dns'].map(get));
     Object.assign(seen, { health, drains, circuits, dns, targetsAt: performance.now() });
-    if (hasNewProxies(health) || now - listenersAt > CONFIG_MS) await fetchListeners(now);
+    if (isNewRun || hasNewProxies(health) || now - listenersAt > CONFIG_MS) await fetchListeners(now);
   }
-  if (isClustered() || now - clusterAskedAt > CONFIG_MS) await fetchCluster(now);
+  if (isNewRun || isClustered() || now - clusterAskedAt > CONFIG_MS) await fetchCluster(now);
   generation = status.generation;
-  Object.assign(seen, { status, traffic, trafficAt: now });
-  count(now);
+  Object.assign(seen, { status, traffic });
+  recordFailures(traffic, isNewRun);
+  recordHistory(status, traffic);
 }
 
-const isClustered = () => seen.cluster !== null && seen.cluster.status !== 'disabled';
+export const isClustered = () => seen.cluster !== null && seen.cluster.status !== 'disabled';
 
 async function fetchCluster(now) {
   clusterAskedAt = now;
@@ -128,10 +121,23 @@ function listenerOf(listen) {
 
 export const failureKey = (one) => `${one['proxy-name']}|${one['target-id']}|${one.failure}`;
 
-function count(now) {
-  // A counter is absent until its first failure. Start it at 0, or that failure would not show as a rate.
-  const none = seen.traffic.targets.flatMap((target) => TARGET_FAILURES.map((failure) => ({ ...target, failure, connections: 0 })));
-  seen.failureRates.count(new Map([...none, ...seen.traffic.failures].map((one) => [failureKey(one), one.connections])), now);
-  seen.targetRates.count(seen.traffic.targets.map((target) => [`${target['proxy-name']}|${target['target-id']}`, target.opened]), now);
-  seen.verdictRates.count(seen.status.verdicts.map((verdict) => [verdict.reason, verdict.packets]), now);
+/** The first counts of a run are not recent failures, because their age is unknown. */
+function recordFailures(traffic, isNewRun) {
+  const entries = traffic.failures.map((one) => {
+    const before = seen.failureCounts.get(failureKey(one));
+    const increasedAt = one.connections > (before?.connections ?? 0) ? traffic['uptime-ms'] : before?.increasedAt;
+    return [failureKey(one), { connections: one.connections, increasedAt: isNewRun ? -Infinity : increasedAt }];
+  });
+  seen.failureCounts = new Map(entries);
+}
+
+function recordHistory(status, traffic) {
+  const counters = [
+    ['opened', traffic.opened],
+    ...['bytes-to-target', 'bytes-to-client', 'packets-to-target', 'packets-to-client'].map((key) => [key, traffic.volume[key]]),
+    ...status.verdicts.map((verdict) => [`verdict|${verdict.reason}`, verdict.packets]),
+    ...traffic.proxies.map((proxy) => [`proxy|${proxy['proxy-name']}`, proxy.opened]),
+    ...traffic.targets.map((target) => [`target|${target['proxy-name']}|${target['target-id']}`, target.opened]),
+  ];
+  history.record(traffic['run-id'], traffic['uptime-ms'], counters, [['open', traffic.volume.open]]);
 }

@@ -1,9 +1,10 @@
 // The list of problems, worst first, each with its cause and advice.
 
 import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
+import { lastOf, seriesOf } from './history.js';
 import { groupsOf } from './model.js';
 import { OUTCOMES, meaningOf, toneOf } from './reasons.js';
-import { TARGET_FAILURES, failureKey } from './poll.js';
+import { failureKey } from './poll.js';
 import { plural, short, span } from './words.js';
 
 const SHOWN = 4;
@@ -11,26 +12,34 @@ const CAUSES = 3;
 const RANKS = { bad: 0, warn: 1, note: 2 };
 const MARKS = { bad: '✕', warn: '▲', note: '◌' };
 const NEARLY_FULL = 0.9;
+const RECENT_MS = 2 * 60 * 1000;
+
+/**
+ * Failures that indicate a problem with the target. The other kinds are normal on the Internet, or appear as drop
+ * reasons.
+ */
+const TARGET_FAILURES = ['refused', 'unanswered'];
+
 const OUTAGES = {
   vip_missing: 'A VIP is missing',
-  forwarding_off: 'Forwarding is switched off',
-  program_refused: 'The kernel refuses a program',
-  no_source_port: 'Source ports have run out',
+  forwarding_off: 'IP forwarding is disabled',
+  program_refused: 'The kernel rejected a BPF program',
+  no_source_port: 'Source ports are exhausted',
   address_hook_failed: 'The address hook fails',
   bgp_down: 'A BGP session is down',
   standby: 'This node is in standby',
-  traffic_on_backup: 'This backup carries traffic',
+  traffic_on_backup: 'This backup node is receiving traffic',
   role_unknown: 'No VRRP state from keepalived',
-  health_disputed: 'Nodes disagree about a target',
+  health_disputed: 'Nodes disagree about a target’s health',
   state_not_stored: 'Drains would not survive a restart',
   access_log_loss: 'The access log is losing lines',
   reload_failed: 'The last reload failed',
   config_differs: 'The nodes’ configurations differ',
-  config_unsaved: 'Changes are not in the file',
+  config_unsaved: 'Changes are not saved in the configuration file',
   revision_refused: 'This node runs an earlier revision',
-  revision_fork: 'A revision was discarded after a split',
+  revision_fork: 'A revision was discarded after a network partition',
   revision_unconfirmed: 'A revision is waiting for confirmation',
-  discovery_failed: 'A source of targets cannot be read',
+  discovery_failed: 'Target discovery failed',
   targets_differ: 'The nodes discover different targets',
 };
 
@@ -39,7 +48,7 @@ function* ofNode(seen) {
   if (!status.synchronised) {
     yield problem('bad', 'node', 'The configuration is not fully applied', status['last-error'] ?? 'a change is in progress');
   } else if (status['last-error']) {
-    yield problem('warn', 'node', 'An error persists', status['last-error']);
+    yield problem('warn', 'node', 'Unresolved error', status['last-error']);
   }
   for (const hook of status.interfaces.filter((one) => one.mode === null)) {
     const isBad = hook.purposes.includes('listen');
@@ -76,18 +85,18 @@ function* ofCluster(seen) {
   for (const node of Object.values(seen.nodes)) {
     const name = node.name;
     const since = node['since-ms'];
-    if (node.state === 'dead') yield { ...problem('warn', `node ${name}`, `${name} is dead`, `was at ${node.address}; its peers continue its connections`), since };
-    if (node.state === 'suspected') yield { ...problem('warn', `node ${name}`, `${name} does not answer`, `at ${node.address}`), since };
-    if (node.state === 'alive' && !node['in-sync']) yield problem('warn', `node ${name}`, `${name} is not in sync`, 'its target states and connections are not fully replicated yet');
+    if (node.state === 'dead') yield { ...problem('warn', `node ${name}`, `${name} is dead`, `was at ${node.address}; its peers take over its connections`), since };
+    if (node.state === 'suspected') yield { ...problem('warn', `node ${name}`, `${name} is not responding`, `at ${node.address}`), since };
+    if (node.state === 'alive' && !node['in-sync']) yield problem('warn', `node ${name}`, `${name} is not synchronized`, 'its target states and connections are not fully replicated yet');
   }
 }
 
 function* ofPackets(seen) {
   for (const verdict of seen.status.verdicts) {
-    const now = seen.verdictRates.of(verdict.reason)?.last ?? 0;
+    const now = lastOf(seriesOf(`verdict|${verdict.reason}`)) ?? 0;
     const tone = toneOf(verdict);
     if (now > 0 && tone !== null) {
-      const title = `${verdict.reason}: ${short(now)} ${short(now) === '1' ? 'packet' : 'packets'} a second ${OUTCOMES[verdict.verdict] ?? verdict.verdict}`;
+      const title = `${verdict.reason}: ${short(now)} ${short(now) === '1' ? 'packet' : 'packets'} per second ${OUTCOMES[verdict.verdict] ?? verdict.verdict}`;
       yield { ...problem(tone, `packets ${verdict.reason}`, title, ''), advice: meaningOf(verdict) };
     }
   }
@@ -100,7 +109,7 @@ function* ofGroups(seen) {
       yield { ...problem('bad', `none ${rows[0].group}`, `${where}: no target takes new connections`, rows.length === 1 ? 'the only target is unavailable' : `all ${plural(rows.length, 'target')} are unavailable`), find: proxy };
     } else if (rows.some((row) => row.state.name === 'failing')) {
       const causes = [...new Set(rows.map(causeOf).filter(Boolean))].slice(0, CAUSES).join('; ');
-      const title = `${where}: all targets fail, so they keep their configured weights`;
+      const title = `${where}: all targets are failing, so they keep their configured weights`;
       yield { ...problem('bad', `all ${rows[0].group}`, title, causes), find: proxy };
     }
   }
@@ -126,7 +135,8 @@ function* ofTargets(seen) {
 
 /** Checks can pass while clients fail, as when a server has no route back to some of them. */
 function* ofFailures(seen) {
-  const recent = seen.traffic.failures.filter((one) => TARGET_FAILURES.includes(one.failure) && seen.failureRates.of(failureKey(one))?.peak > 0);
+  const isRecent = (one) => seen.traffic['uptime-ms'] - seen.failureCounts.get(failureKey(one)).increasedAt < RECENT_MS;
+  const recent = seen.traffic.failures.filter((one) => TARGET_FAILURES.includes(one.failure) && isRecent(one));
   for (const [key, alike] of Map.groupBy(recent, (one) => `${one['proxy-name']}|${one.failure}`)) {
     const { 'proxy-name': proxy, 'target-id': target, failure, meaning } = alike[0];
     const what = alike.length === 1 ? `${target} in ${proxy}` : `${plural(alike.length, 'target')} of ${proxy}`;

@@ -16,7 +16,7 @@ export const meaningOf = (verdict) => of(verdict)[1];
 /** The display text of each verdict. */
 export const OUTCOMES = {
   forwarded: 'forwarded anyway',
-  passed: 'left to the kernel',
+  passed: 'passed to the kernel',
   passed_rewritten: 'forwarded by the kernel',
   dropped: 'dropped',
 };

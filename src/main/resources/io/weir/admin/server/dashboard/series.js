@@ -1,81 +1,19 @@
-// Time series of counter rates, and the sparklines that show them.
+// Draws a series of history.js as a sparkline.
 
-/** The number of samples in a graph. */
-export const LENGTH = 60;
-
-/** After a gap of two missed polls, the rate counts as unknown. */
-const GAP_MS = 7000;
-
-export class Series {
-  constructor() {
-    this.values = [];
-  }
-
-  /** @param value the sample; null if unknown */
-  add(value) {
-    this.values.push(value);
-    if (this.values.length > LENGTH) this.values.shift();
-  }
-
-  get last() {
-    return this.values.length ? this.values[this.values.length - 1] : null;
-  }
-
-  get peak() {
-    return this.values.reduce((most, value) => Math.max(most, value ?? 0), 0);
-  }
-}
-
-/** The per-second rate of a counter. A decrease means that the counter was reset. */
-export class Rate extends Series {
-  constructor() {
-    super();
-    this.before = null;
-  }
-
-  count(counter, now) {
-    const before = this.before;
-    this.before = { counter, now };
-    const passed = before === null ? 0 : now - before.now;
-    const isKnown = passed > 0 && passed < GAP_MS && counter >= before.counter;
-    this.add(isKnown ? ((counter - before.counter) * 1000) / passed : null);
-  }
-}
-
-/** Rates by key. Keys that are no longer reported are removed. */
-export class Rates {
-  constructor() {
-    this.all = new Map();
-  }
-
-  /** @param counters pairs of key and counter */
-  count(counters, now) {
-    const present = new Set();
-    for (const [key, counter] of counters) {
-      present.add(key);
-      let rate = this.all.get(key);
-      if (!rate) {
-        rate = new Rate();
-        this.all.set(key, rate);
-      }
-      rate.count(counter, now);
-    }
-    for (const key of this.all.keys()) if (!present.has(key)) this.all.delete(key);
-  }
-
-  of(key) {
-    return this.all.get(key) ?? null;
-  }
-}
+import { GAP_MS, WINDOW_MS, peakOf, sampleTimes } from './history.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
+const WIDTH = 100;
 const HEIGHT = 24;
+
+/** The time axis starts with this length, and grows with the history. */
+const MIN_WINDOW_MS = 60 * 1000;
 
 /** Creates an empty graph. It is hidden from screen readers, because its value is shown as text beside it. */
 export function graph() {
   const svg = document.createElementNS(SVG, 'svg');
   svg.setAttribute('class', 'spark');
-  svg.setAttribute('viewBox', `0 0 ${LENGTH - 1} ${HEIGHT}`);
+  svg.setAttribute('viewBox', `0 0 ${WIDTH} ${HEIGHT}`);
   svg.setAttribute('preserveAspectRatio', 'none');
   svg.setAttribute('aria-hidden', 'true');
   for (const part of ['area', 'line']) {
@@ -88,31 +26,27 @@ export function graph() {
 
 /** @param series the samples; null if there are none */
 export function draw(svg, series) {
-  const [area, line] = linesOf(series ? series.values : []);
+  if (series) series.shownAt = Date.now();
+  const segments = series ? segmentsOf(series) : [];
+  const line = segments.map((points) => `M${points.join('L')}`).join('');
+  const area = segments.map((points) => `M${points[0][0]},${HEIGHT}L${points.join('L')}V${HEIGHT}Z`).join('');
   if (svg.firstChild.getAttribute('d') !== area) svg.firstChild.setAttribute('d', area);
   if (svg.lastChild.getAttribute('d') !== line) svg.lastChild.setAttribute('d', line);
 }
 
-/** Builds the SVG paths, with the latest sample at the right edge. Unknown samples leave a gap. */
-function linesOf(values) {
-  const most = values.reduce((peak, value) => Math.max(peak, value ?? 0), 0) || 1;
-  const shift = LENGTH - values.length;
-  let area = '';
-  let line = '';
-  let from = -1;
-  values.forEach((value, index) => {
-    if (value === null) {
-      from = -1;
-      return;
-    }
-    const x = index + shift;
-    const point = `${x} ${(HEIGHT - 1.5 - (value / most) * (HEIGHT - 3)).toFixed(2)}`;
-    const isFirst = from < 0;
-    if (isFirst) from = x;
-    line += (isFirst ? 'M' : 'L') + point;
-    area += (isFirst ? `M${x} ${HEIGHT}L` : 'L') + point;
-    const isLast = index === values.length - 1 || values[index + 1] === null;
-    if (isLast) area += `L${x} ${HEIGHT}Z`;
+/** Converts the samples to runs of points, with the latest at the right edge. A gap or an unknown value ends a run. */
+function segmentsOf(series) {
+  const allTimes = sampleTimes();
+  const end = allTimes.at(-1);
+  const windowMs = Math.min(WINDOW_MS, Math.max(MIN_WINDOW_MS, end - allTimes[0]));
+  const times = allTimes.slice(-series.values.length);
+  const peak = peakOf(series) || 1;
+  const segments = [];
+  series.values.forEach((value, index) => {
+    if (value === null) return;
+    if (index === 0 || series.values[index - 1] === null || times[index] - times[index - 1] > GAP_MS) segments.push([]);
+    const x = WIDTH * (1 - (end - times[index]) / windowMs);
+    segments.at(-1).push([x.toFixed(1), (HEIGHT - 1.5 - (value / peak) * (HEIGHT - 3)).toFixed(1)]);
   });
-  return [area, line];
+  return segments;
 }

@@ -6,10 +6,14 @@ import { count } from './words.js';
 
 /**
  * Each column has a title, a cell class, `create(cell)` to build a cell once, and `update(cell, row)` to refresh it.
+ *
+ * Rows can have headings. `headingsOf(row)` returns the headings above a row, outermost first, and `headingColumns`
+ * displays them. Each heading has a `key` and a `level`. A page repeats the headings of its first row.
  */
 export class Table {
   /** ARIA roles are set explicitly, because rows become cards on narrow screens and would lose their table roles. */
-  constructor(parent, { caption, columns, perPage, empty, className = '', keyOf, toneOf = () => null }) {
+  constructor(parent, { caption, columns, perPage, empty, className = '', keyOf, toneOf = () => null, headingColumns = [] }) {
+    this.headingColumns = headingColumns;
     this.columns = columns;
     this.perPage = perPage;
     this.empty = empty;
@@ -46,8 +50,9 @@ export class Table {
     this.page = 0;
   }
 
-  show(rows) {
+  show(rows, headingsOf = () => []) {
     this.rows = rows;
+    this.headingsOf = headingsOf;
     this.render();
   }
 
@@ -56,10 +61,10 @@ export class Table {
     this.page = Math.min(Math.max(0, this.page), pages - 1);
     const from = this.page * this.perPage;
     const shown = this.rows.slice(from, from + this.perPage);
-    setAttribute(this.table, 'aria-rowcount', String(this.rows.length + 1));
+    const indexes = new Map([...this.withHeadings(this.rows)].map((row, index) => [row, index + 2]));
+    setAttribute(this.table, 'aria-rowcount', String(indexes.size + 1));
     if (shown.length) {
-      updateList(this.body, shown, this.keyOf, () => this.create(), (element, row) => this.update(element, row));
-      for (const [index, element] of [...this.body.children].entries()) setAttribute(element, 'aria-rowindex', String(from + index + 2));
+      updateList(this.body, this.withHeadings(shown), this.keyOf, (row) => this.create(row), (element, row) => this.update(element, row, indexes.get(row)));
     } else {
       this.body.replaceChildren(make('tr', { class: 'empty', role: 'row' }, make('td', { role: 'cell', colspan: String(this.columns.length) }, this.empty)));
     }
@@ -67,6 +72,15 @@ export class Table {
     this.allow(this.previous, this.page > 0, this.next);
     this.allow(this.next, this.page < pages - 1, this.previous);
     setText(this.where, shown.length ? `${count(from + 1)} to ${count(from + shown.length)} of ${count(this.rows.length)}` : '');
+  }
+
+  /** Returns the rows in order, with each heading once, before its first row. */
+  withHeadings(rows) {
+    return new Set(rows.flatMap((row) => [...this.headingsOf(row), row]));
+  }
+
+  columnsOf(row) {
+    return row.level ? this.headingColumns : this.columns;
   }
 
   /** Enables or disables a pager button. A disabled button passes the focus to the other one. */
@@ -79,18 +93,19 @@ export class Table {
     }
   }
 
-  create() {
-    const cells = this.columns.map((column) => {
-      const cell = make('td', { role: 'cell', class: column.className ?? '', 'data-label': column.title });
+  create(row) {
+    const cells = this.columnsOf(row).map((column) => {
+      const cell = make('td', { role: 'cell', class: column.className ?? '', 'data-label': column.title, colspan: column.span ?? null });
       column.create(cell);
       return cell;
     });
-    return make('tr', { role: 'row' }, ...cells);
+    return make('tr', { role: 'row', 'data-level': row.level ?? null }, ...cells);
   }
 
-  update(element, row) {
+  update(element, row, rowIndex) {
+    setAttribute(element, 'aria-rowindex', String(rowIndex));
     setAttribute(element, 'data-tone', this.toneOf(row));
-    for (const [index, column] of this.columns.entries()) column.update(element.children[index], row);
+    for (const [index, column] of this.columnsOf(row).entries()) column.update(element.children[index], row);
   }
 }
 

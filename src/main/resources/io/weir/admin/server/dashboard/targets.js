@@ -2,8 +2,9 @@
 
 import { byId, make, setAttribute, setText } from './dom.js';
 import { textOf } from './model.js';
+import { totalsOf } from './pools.js';
 import { Table, lines, pace, showPace } from './table.js';
-import { NOTHING, count, rate, span } from './words.js';
+import { NOTHING, bytes, count, latency, rate, short, span } from './words.js';
 
 const PER_PAGE = 25;
 
@@ -15,11 +16,15 @@ const CHIPS = [
   ['good', 'Up'],
 ];
 
+/** These orders keep the targets of a pool together, below their totals. The others rank targets across all pools. */
+const GROUPED_ORDERS = ['worst', 'config'];
+
 const ORDERS = [
-  ['worst', 'worst first', (one, other) => one.proxyRank - other.proxyRank || one.state.rank - other.state.rank],
+  ['worst', 'worst first', (one, other) => one.proxyRank - other.proxyRank || one.poolRank - other.poolRank || one.state.rank - other.state.rank],
   ['config', 'as configured', () => 0],
-  ['active', 'most connections', (one, other) => (other.active ?? -1) - (one.active ?? -1)],
-  ['rate', 'most new connections', (one, other) => (other.rate?.last ?? -1) - (one.rate?.last ?? -1)],
+  ['active', 'open connections', (one, other) => (other.counters.open ?? -1) - (one.counters.open ?? -1)],
+  ['rate', 'connection rate', (one, other) => (other.rate ?? -1) - (one.rate ?? -1)],
+  ['downtime', 'downtime', (one, other) => other.downtimeMs - one.downtimeMs],
   ['name', 'address', (one, other) => one.target.localeCompare(other.target, 'en', { numeric: true })],
 ];
 
@@ -32,7 +37,8 @@ let chips = [];
 export function start(act) {
   table = new Table(byId('target-table'), {
     caption: 'Targets',
-    columns: columns(act),
+    columns: targetColumns(act),
+    headingColumns: totalColumns(act),
     perPage: PER_PAGE,
     empty: 'No target matches.',
     className: 'target-rows',
@@ -66,7 +72,7 @@ export function find(text, tone) {
 }
 
 export function render(seen, isLive) {
-  latest = { seen, isLive };
+  latest = { seen, isLive, ageMs: performance.now() - seen.targetsAt };
   const text = wanted.text.trim().toLowerCase();
   const found = text ? seen.rows.filter((row) => textOf(row).includes(text)) : seen.rows;
   CHIPS.forEach(([tone], index) => {
@@ -74,61 +80,94 @@ export function render(seen, isLive) {
     setText(chips[index].lastChild, count(tone ? found.filter((row) => row.state.tone === tone).length : found.length));
   });
   const order = ORDERS.find(([name]) => name === wanted.order)[2];
-  // The targets of a proxy stay together, and the proxy with the worst one comes first.
-  for (const rows of Map.groupBy(found, (row) => row.proxy).values()) {
-    const proxyRank = rows.reduce((worst, row) => Math.min(worst, row.state.rank), Infinity) * seen.rows.length + rows[0].order;
-    for (const row of rows) row.proxyRank = proxyRank;
-  }
-  const ageMs = performance.now() - seen.targetsAt;
+  rankTogether(found, 'proxy', 'proxyRank', seen.rows.length);
+  rankTogether(found, 'group', 'poolRank', seen.rows.length);
   const rows = found
     .filter((row) => !wanted.tone || row.state.tone === wanted.tone)
     .sort((one, other) => order(one, other) || one.order - other.order);
-  rows.forEach((row, index) => {
-    row.isFirst = index % PER_PAGE === 0 || rows[index - 1].proxy !== row.proxy;
-    row.ageMs = ageMs;
-    row.isLive = isLive;
-  });
-  table.show(rows);
+  const totals = isGrouped() ? totalsOf(seen) : new Map();
+  table.show(rows, (row) => totals.get(row.group) ?? []);
 }
 
-function columns(act) {
-  const state = {
-    title: 'State',
-    className: '',
-    create: (cell) => cell.append(make('span', { class: 'badge' }, make('span', { 'aria-hidden': 'true' }), make('span', {})), make('span', { class: 'sub' })),
-    update: (cell, row) => {
-      setAttribute(cell.firstChild, 'data-tone', row.state.tone);
-      setText(cell.firstChild.firstChild, row.state.mark);
-      setText(cell.firstChild.lastChild, row.state.word);
-      const since = row.circuit?.['since-ms'] ?? null; // the health column shows the age of the health status
-      setText(cell.lastChild, since === null ? '' : `for ${span(since + row.ageMs)}`);
-    },
-  };
-  const first = (text) => (row) => (row.isFirst ? text(row) : '');
-  const proxy = lines('Proxy', 'proxy wide bare', first((row) => row.proxy), first((row) => row.listen), first((row) => kindsOf(row.unserved)));
-  const target = lines('Target', 'where wide bare', (row) => row.target, (row) => [row.name, row.route].filter(Boolean).join(', '));
-  const weight = lines('Weight', 'number', (row) => count(row.weight), (row) => (row.weight === row.configured ? '' : `configured ${count(row.configured)}`));
-  const failed = lines('Failed', 'failed', (row) => kindsOf(row.failures) || '0');
-  const rates = {
+const isGrouped = () => GROUPED_ORDERS.includes(wanted.order);
+
+/** Gives all rows with the same `field` one rank, so that they stay together. The worst target decides the rank. */
+function rankTogether(rows, field, rankField, rowCount) {
+  for (const alike of Map.groupBy(rows, (row) => row[field]).values()) {
+    const rank = alike.reduce((worst, row) => Math.min(worst, row.state.rank), Infinity) * rowCount + alike[0].order;
+    for (const row of alike) row[rankField] = rank;
+  }
+}
+
+function targetColumns(act) {
+  return [
+    lines('Target', 'where wide bare', (row) => row.target, (row) => [row.name, isGrouped() ? '' : `in ${row.where}`].filter(Boolean).join(', ')),
+    STATE,
+    lines('Weight', 'number', (row) => count(row.weight), (row) => (row.weight === row.configured ? '' : `from ${count(row.configured)}`)),
+    ...TRAFFIC,
+    lines('Health', 'why wide', (row) => [healthOf(row), errorOf(row)].filter(Boolean).join(': '), reasonOf),
+    lines('Check', 'number', (row) => (row.checkMs === null ? NOTHING : latency(row.checkMs))),
+    lines('Downtime', 'number wide', downtimeOf, lastChangeOf),
+    ...(act ? [actions(act)] : []),
+  ];
+}
+
+function totalColumns(act) {
+  return [
+    lines('Totals', 'where wide bare', (total) => total.title),
+    STATE,
+    lines('Weight', 'number', (total) => (total.weight === null ? NOTHING : count(total.weight))),
+    ...TRAFFIC,
+    { ...lines('', 'why wide bare muted', (total) => total.detail), span: act ? '4' : '3' },
+  ];
+}
+
+const STATE = {
+  title: 'State',
+  className: '',
+  create: (cell) => cell.append(make('span', { class: 'badge' }, make('span', { 'aria-hidden': 'true' }), make('span', {})), make('span', { class: 'sub' })),
+  update: (cell, row) => {
+    setAttribute(cell.firstChild, 'data-tone', row.state.tone);
+    setText(cell.firstChild.firstChild, row.state.mark);
+    setText(cell.firstChild.lastChild, row.state.word);
+    const since = row.circuit?.['since-ms'] ?? null; // the health column shows the age of the health status
+    setText(cell.lastChild, since === null ? '' : `for ${span(since + latest.ageMs)}`);
+  },
+};
+
+/** @param number null if it is unknown */
+function amount(row, number, format) {
+  return number === null ? NOTHING : (row.isUpperBound && number > 0 ? '≤\u00a0' : '') + format(number);
+}
+
+const ifLive = (number) => (latest.isLive ? number : null);
+
+/** The columns that targets and totals have in common. */
+const TRAFFIC = [
+  lines('Open', 'number', (row) => amount(row, ifLive(row.counters.open), count)),
+  {
     title: 'New',
     className: '',
     create: pace,
-    update: (cell, row) => {
-      showPace(cell, rate(row.isLive ? (row.rate?.last ?? null) : null, ' /s'), row.rate);
-    },
-  };
-  const open = lines('Open', 'number', (row) => (row.active === null || !row.isLive ? NOTHING : count(row.active)));
-  const health = lines('Health and weight reason', 'why wide', (row) => [healthOf(row), errorOf(row)].filter(Boolean).join(': '), reasonOf);
-  return [proxy, target, state, weight, open, rates, failed, health, ...(act ? [actions(act)] : [])];
-}
+    update: (cell, row) => showPace(cell, amount(row, ifLive(row.rate), (number) => rate(number, ' /s')), row.series),
+  },
+  lines('Total', 'number', (row) => amount(row, row.counters.opened, short)),
+  lines('Bytes in', 'number', (row) => amount(row, row.counters.bytesIn, bytes)),
+  lines('Bytes out', 'number', (row) => amount(row, row.counters.bytesOut, bytes)),
+  lines('Failed', 'failed', (row) => kindsOf(row) || '0'),
+];
 
-const kindsOf = (failures) => failures.map((one) => `${count(one.connections)}\u00a0${one.failure}`).join(', ');
+const downtimeOf = (row) => span(row.downtimeMs + (row.isDown ? latest.ageMs : 0));
+
+const lastChangeOf = (row) => (row.lastChangeMs === null ? '' : `${row.isDown ? 'down' : 'up'} for ${span(row.lastChangeMs + latest.ageMs)}`);
+
+const kindsOf = (row) => row.failures.map((one) => `${amount(row, one.connections, count)}\u00a0${one.failure}`).join(', ');
 
 const reasonOf = (row) => (row.isReasonObvious ? '' : row.reason);
 
 function healthOf(row) {
   const word = row.status === 'unknown' ? 'not checked' : row.status;
-  const since = row.since === null ? '' : ` for ${span(row.since + row.ageMs)}`;
+  const since = row.since === null ? '' : ` for ${span(row.since + latest.ageMs)}`;
   return row.forced === null ? word + since : `forced ${row.forced ? 'up' : 'down'}; health check: ${word}`;
 }
 
@@ -142,7 +181,7 @@ export const isDrained = (row) => row.drain !== undefined && row.drain.status !=
 
 function actions(act) {
   return {
-    title: 'Change',
+    title: 'Actions',
     className: 'do wide bare',
     create: (cell) => {
       const button = make('button', { type: 'button' });
@@ -157,9 +196,9 @@ function actions(act) {
       setText(cell.firstChild, word);
       setAttribute(cell.firstChild, 'aria-label', `${word} ${row.target} in ${row.proxy}`);
       setAttribute(cell.lastChild, 'aria-label', `Weight of ${row.target} in ${row.proxy}`);
-      for (const button of cell.children) button.disabled = !row.isLive;
+      for (const button of cell.children) button.disabled = !latest.isLive;
       // A discovered target gets its weight from its source.
-      cell.lastChild.disabled ||= /^(srv|file):(?!(\d+|any)$)/.test(row.destination);
+      cell.lastChild.disabled ||= row.isDiscovered;
     },
   };
 }

@@ -1,49 +1,56 @@
-// The node's total traffic: four numbers with their recent history.
+// The node's total traffic: four current values, each with its graph and its total.
 
 import { byId, make, setText } from './dom.js';
-import { draw, graph, Rate, Series } from './series.js';
-import { NOTHING, bits, count, rate } from './words.js';
+import { lastOf, peakOf, seriesOf } from './history.js';
+import { draw, graph } from './series.js';
+import { NOTHING, bits, bytes, count, rate, short } from './words.js';
 
-const opened = new Rate();
-const active = new Series();
-const toTarget = new Rate();
-const toClient = new Rate();
-const packetsToTarget = new Rate();
-const packetsToClient = new Rate();
-
-export function sample(traffic, now) {
-  opened.count(traffic.opened, now);
-  active.add(traffic.volume.open);
-  toTarget.count(traffic.volume['bytes-to-target'], now);
-  toClient.count(traffic.volume['bytes-to-client'], now);
-  packetsToTarget.count(traffic.volume['packets-to-target'], now);
-  packetsToClient.count(traffic.volume['packets-to-client'], now);
-}
+const direction = (title, to) => ({
+  title,
+  key: `bytes-to-${to}`,
+  value: (series) => bits(lastOf(series)),
+  note: (_, traffic) => `${bytes(traffic.volume[`bytes-to-${to}`])} total`,
+  detail: () => rate(lastOf(seriesOf(`packets-to-${to}`)), ' packets/s'),
+});
 
 const TILES = [
-  ['New connections', opened, () => rate(opened.last, ' /s'), () => `peak ${rate(opened.peak, ' /s')}`],
-  ['Connections now', active, () => (active.last === null ? NOTHING : count(active.last)), () => `peak ${count(active.peak)}`],
-  ['To the targets', toTarget, () => bits(toTarget.last), () => rate(packetsToTarget.last, ' packets/s')],
-  ['To the clients', toClient, () => bits(toClient.last), () => rate(packetsToClient.last, ' packets/s')],
+  {
+    title: 'New connections',
+    key: 'opened',
+    value: (series) => rate(lastOf(series), ' /s'),
+    note: (_, traffic) => `${short(traffic.opened)} total`,
+    detail: (series) => `peak ${rate(peakOf(series), ' /s')}`,
+  },
+  {
+    title: 'Open connections',
+    key: 'open',
+    value: (_, traffic) => count(traffic.volume.open),
+    note: () => '',
+    detail: (series) => `peak ${count(peakOf(series))}`,
+  },
+  direction('In, from clients', 'target'),
+  direction('Out, to clients', 'client'),
 ];
 
 let parts = [];
 
 function build() {
-  parts = TILES.map(([title]) => {
-    const part = { value: make('p', { class: 'value' }), note: make('p', { class: 'note' }), graph: graph() };
-    part.element = make('article', { class: 'tile' }, make('h3', {}, title), part.note, part.value, part.graph);
+  parts = TILES.map(({ title }) => {
+    const part = { value: make('p', { class: 'value' }), note: make('p', { class: 'note' }), detail: make('p', { class: 'detail' }), graph: graph() };
+    part.element = make('article', { class: 'tile' }, make('h3', {}, title), part.note, part.value, part.detail, part.graph);
     return part;
   });
   byId('tiles').append(...parts.map((part) => part.element));
 }
 
 /** @param isLive whether the node is reachable; otherwise no current values are shown */
-export function render(isLive) {
+export function render(seen, isLive) {
   if (!parts.length) build();
-  TILES.forEach(([, series, value, note], index) => {
-    setText(parts[index].value, isLive ? value() : NOTHING);
-    setText(parts[index].note, isLive ? note() : '');
+  TILES.forEach(({ key, value, note, detail }, index) => {
+    const series = seriesOf(key);
+    setText(parts[index].value, isLive ? value(series, seen.traffic) : NOTHING);
+    setText(parts[index].note, isLive ? note(series, seen.traffic) : '');
+    setText(parts[index].detail, isLive ? detail(series) : '');
     draw(parts[index].graph, series);
   });
 }

@@ -33,6 +33,16 @@ export function bits(bytesPerSecond) {
   return text + (text.includes(' ') ? 'b/s' : ' b/s');
 }
 
+export function bytes(number) {
+  const text = short(number);
+  return text + (text.includes(' ') ? 'B' : ' B');
+}
+
+/** A short duration, such as that of a health check. */
+export function latency(ms) {
+  return ms < 0.1 ? '<0.1 ms' : `${(ms < 10 ? fine : whole).format(ms)} ms`;
+}
+
 export function plural(number, one, many = `${one}s`) {
   return `${count(number)} ${number === 1 ? one : many}`;
 }

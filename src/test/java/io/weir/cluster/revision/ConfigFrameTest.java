@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ConfigFrameTest {
+
+    private static final byte[] WITHOUT_ROLES = "\0\0\0\6serves\0\0\0\2ab\0\0\0\4true".getBytes(StandardCharsets.UTF_8);
+
+    @Test
+    void vrrp_roles_are_appended_to_the_frame_of_older_versions_and_may_be_absent() {
+        ConfigFrame frame = new ConfigFrame.Serves("ab", true, List.of("backup", "master"));
+
+        assertThat(frame.bytes()).startsWith(WITHOUT_ROLES);
+        assertThat(ConfigFrame.read(frame.bytes())).contains(frame);
+        assertThat(ConfigFrame.read(WITHOUT_ROLES)).contains(new ConfigFrame.Serves("ab", true, List.of()));
+    }
+}
