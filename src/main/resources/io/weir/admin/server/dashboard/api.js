@@ -1,7 +1,9 @@
 // Client for the admin API. The key stays in this tab's sessionStorage, and is never put into a cookie or a URL.
 
 const KEY = 'weir-key';
-const TIMEOUT_MS = 5000;
+const READ_TIMEOUT_MS = 5000;
+// A change can wait for the disk and for the peers, and it continues even if the browser stops waiting.
+const CHANGE_TIMEOUT_MS = 30000;
 const ROOT = '/api/v1/';
 
 export const hasKey = () => sessionStorage.getItem(KEY) !== null;
@@ -27,7 +29,7 @@ async function send(path, options) {
   try {
     return await fetch(ROOT + path, { cache: 'no-store', credentials: 'omit', redirect: 'error', ...options });
   } catch (failed) {
-    throw new Unreachable(failed.name === 'TimeoutError' ? `did not respond within ${TIMEOUT_MS / 1000} s` : 'cannot be reached');
+    throw new Unreachable(failed.name === 'TimeoutError' ? 'did not respond in time' : 'cannot be reached');
   }
 }
 
@@ -48,7 +50,7 @@ export async function call(method, path, body) {
     method,
     headers: headers(body === undefined ? {} : { 'Content-Type': 'application/json' }),
     body: body === undefined ? undefined : JSON.stringify(body),
-    signal: AbortSignal.timeout(TIMEOUT_MS),
+    signal: AbortSignal.timeout(method === 'GET' ? READ_TIMEOUT_MS : CHANGE_TIMEOUT_MS),
   });
   if (!response.ok) throw await refusal(response);
   try {

@@ -1,7 +1,7 @@
 // The confirmation dialog. Every change is confirmed first, with a description of its effect.
 
 import { byId, setText, show } from './dom.js';
-import { call } from './api.js';
+import { call, Unreachable } from './api.js';
 import { isLast } from './model.js';
 import { count, plural } from './words.js';
 
@@ -82,7 +82,7 @@ async function submitChange(done) {
     byId('confirm').close();
     done();
   } catch (failed) {
-    setText(byId('confirm-error'), `The change failed: ${failed.message}`);
+    setText(byId('confirm-error'), failed instanceof Unreachable ? `The node ${failed.message}. Check whether the change was applied.` : `The change failed: ${failed.message}`);
   } finally {
     button.disabled = false;
   }

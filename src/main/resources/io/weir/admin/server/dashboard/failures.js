@@ -1,6 +1,6 @@
 // The latest failed connections. They are fetched only on request, because the node must scan its flow table.
 
-import { get } from './api.js';
+import { get, Unreachable } from './api.js';
 import { byId, setText } from './dom.js';
 import { Table, lines } from './table.js';
 import { NOTHING, clock } from './words.js';
@@ -25,7 +25,7 @@ export function start() {
       table.show(connections.map((one, order) => ({ ...one, order })));
       setText(byId('failed-error'), '');
     } catch (failed) {
-      setText(byId('failed-error'), `The list is not available: ${failed.message}`);
+      setText(byId('failed-error'), `The list is not available: ${failed instanceof Unreachable ? 'the node ' : ''}${failed.message}`);
     }
   };
   byId('failed').addEventListener('toggle', () => byId('failed').open && load());
