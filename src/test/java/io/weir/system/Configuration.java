@@ -88,11 +88,14 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     }
 
     /** Returns the text of one node's configuration file. */
-    String file(int node, Path pins, Path birdSocket) {
+    String file(int node, Path pins, Path birdSocket, Path hook) {
         int net = scenario.serverNet();
         List<String> own = new ArrayList<>();
         own.add(":pin-path \"%s\" :admin-api {:enabled true} :max-connections 10000".formatted(pins));
-        own.add(":commands {\"notify\" [\"/bin/true\"]}");
+        own.add(":commands {\"notify\" [\"/bin/true\"] \"cloud\" [\"/bin/sh\" \"%s\"]}".formatted(hook));
+        if (scenario.has(Feature.ADDRESS_HOOK)) {
+            own.add(":address-hook \"cloud\"");
+        }
         own.add(":cluster {:enabled true :insecure true :node-id \"lb%d\" :bind-address \"%s\" :seeds %s}"
                 .formatted(
                         node,

@@ -127,7 +127,10 @@ enum Feature {
     /** Each target comes from an SRV record. */
     TARGETS_FROM_SRV(Kind.NEWER_OPTION),
 
-    REBALANCE(Kind.NEWER_EVENT);
+    REBALANCE(Kind.NEWER_EVENT),
+
+    /** The neighbours ignore ARP announcements, and learn of a new master only from its hook. See {@link Cloud}. */
+    ADDRESS_HOOK(Kind.NEWER_SITE);
 
     /**
      * The kinds of features. NETWORK, SITE, NEWER_SITE, EVENT, NEWER_EVENT and ACCIDENT features apply to a whole
@@ -235,6 +238,8 @@ enum Feature {
             // A discovered target always has one port.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
             case TARGETS_FROM_SRV -> List.of(PORT_RANGE, HOST_NAMES);
+            // Weir refuses a hook with BGP. The test of two masters needs neighbours that ask by ARP.
+            case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

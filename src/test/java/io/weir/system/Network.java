@@ -134,11 +134,16 @@ final class Network {
         Link link = lab.link(fabric, port, host, device);
         asWire(link);
         fabric.run("ip link set %s master net%d".formatted(port, address.net()));
-        host.run("ip link set %s address 02:00:00:00:%02x:%02x\n".formatted(device, address.net(), address.host())
+        host.run("ip link set %s address %s\n".formatted(device, mac(address))
                 + "sysctl -qw net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.%s.send_redirects=0".formatted(device)
                 + " net.ipv6.conf.%s.accept_redirects=0 net.ipv6.conf.%1$s.ndisc_notify=1\n".formatted(device)
                 + add(address, device));
         return link;
+    }
+
+    /** The MAC address of the interface that has this fixed address. */
+    static String mac(Address address) {
+        return "02:00:00:00:%02x:%02x".formatted(address.net(), address.host());
     }
 
     /** Returns the servers if {@code ofServers}, and otherwise the router and the client in the servers' network. */

@@ -99,7 +99,7 @@ final class Node {
     }
 
     void configure(Configuration configuration) {
-        lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl")));
+        lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl"), file("hook")));
         dnsRecords = configuration.dnsRecords();
         // The DNS server on 127.0.0.1 is absent or forwards nothing, so the lookup of an unknown name fails at once.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");

@@ -52,7 +52,8 @@ final class Site {
                             .toList());
             Service.SERVERS.forEach(number -> startServer(service, number));
         }
-        steering = scenario.has(Feature.BGP) ? new Bgp(lab, scenario, network) : new Vrrp(scenario, network, nodes);
+        steering =
+                scenario.has(Feature.BGP) ? new Bgp(lab, scenario, network) : new Vrrp(lab, scenario, network, nodes);
     }
 
     void start() {

@@ -3,10 +3,12 @@ package io.weir.system;
 
 import io.weir.lab.Await;
 import io.weir.lab.Host;
+import io.weir.lab.Lab;
 import io.weir.system.Address.Family;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -23,9 +25,10 @@ final class Vrrp implements Steering {
 
     private final List<Node> nodes;
     private final List<Address> addresses = new ArrayList<>();
+    private final Optional<Cloud> cloud;
     private Node master;
 
-    Vrrp(Scenario scenario, Network network, List<Node> nodes) {
+    Vrrp(Lab lab, Scenario scenario, Network network, List<Node> nodes) {
         this.nodes = nodes;
         addresses.add(network.gateway());
         for (Service service : scenario.services()) {
@@ -34,6 +37,9 @@ final class Vrrp implements Steering {
             }
             addresses.add(service.vip());
         }
+        cloud = scenario.has(Feature.ADDRESS_HOOK)
+                ? Optional.of(new Cloud(lab, scenario, network, nodes, addresses))
+                : Optional.empty();
         master = nodes.getFirst();
         claim(master);
     }
@@ -59,6 +65,7 @@ final class Vrrp implements Steering {
             release(node);
             master = backup();
             claim(master);
+            cloud.ifPresent(network -> network.awaitRoutedTo(master));
         }
     }
 

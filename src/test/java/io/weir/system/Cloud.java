@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
+
+import io.weir.lab.Host;
+import io.weir.lab.Lab;
+import io.weir.system.Address.Family;
+import io.weir.testing.Run;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Simulates a cloud. A node's address hook writes permanent neighbour entries, which ARP announcements cannot change.
+ * After a failover, the addresses that the old master took therefore work only if the new master takes them too.
+ */
+final class Cloud {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(45);
+
+    /** The arguments are the directory with the owner of each address, the node, and the branches for the addresses. */
+    private static final String HOOK = """
+            cd %s || exit
+            action=$1
+            shift
+            for address; do
+                [ "$(cat "$address" 2>/dev/null)" != %s ] || continue
+                [ "$action" = take ] || exit 1
+                case $address in
+            %s
+                esac || exit
+                echo %2$s >"$address"
+            done
+            """;
+
+    private final Scenario scenario;
+    private final Network network;
+    private final Path owners;
+
+    Cloud(Lab lab, Scenario scenario, Network network, List<Node> nodes, List<Address> floating) {
+        this.scenario = scenario;
+        this.network = network;
+        this.owners = lab.file("cloud");
+        Run.command("mkdir", owners.toString());
+        for (Node node : nodes) {
+            String branches = floating.stream()
+                    .flatMap(address -> Stream.of(Family.values()).map(family -> branch(address, family, node)))
+                    .collect(Collectors.joining("\n"));
+            lab.write(node + "-hook", HOOK.formatted(owners, node, branches));
+        }
+    }
+
+    private String branch(Address address, Family family, Node node) {
+        String mac = Network.mac(Address.node(address.net(), node.index));
+        Stream<String> ofServers = network.neighbours(true).stream()
+                .filter(_ -> address.net() == scenario.serverNet())
+                .map(server -> entry(server, "eth0", mac));
+        return Stream.concat(Stream.of(entry(network.router, "eth" + address.net(), mac)), ofServers)
+                .collect(Collectors.joining(" && ", address.text(family) + ") ", " ;;"));
+    }
+
+    private static String entry(Host host, String device, String mac) {
+        return "ip -n %s neighbour replace \"$address\" dev %s lladdr %s nud permanent"
+                .formatted(host.namespace(), device, mac);
+    }
+
+    /** Waits until no address is routed to another node. */
+    void awaitRoutedTo(Node master) {
+        OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
+            String others = Run.shell("grep -rLx %s %s || true".formatted(master, owners));
+            return Violation.unless(others.isBlank(), "the hook of " + master + " has not taken " + others);
+        });
+    }
+}
