@@ -83,6 +83,7 @@ link_runtime() {
     "$tools/bin/jlink" -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 --add-modules "$JAVA_MODULES" --strip-java-debug-attributes \
         --no-header-files --no-man-pages --output "$runtime" >&2 || die "package: jlink of $JDK failed: see its errors above"
     rm -f "$runtime"/bin/{keytool,rmiregistry,jrunscript} "$runtime"/lib/{classlist,jrt-fs.jar}
+    find "$runtime" -name '*.debuginfo' -delete # from Debian's OpenJDK
     chmod -R u+w,go-w "$runtime"
     elf_files "$runtime" | xargs -d '\n' "$processor-linux-gnu-strip" --strip-unneeded
 }
