@@ -93,7 +93,7 @@ abstract class DashboardCases {
         assertThat(DashboardStatisticsCases.cells(
                         browser, "tr[data-tone=bad]:not([data-level])", "Target", "Check", "Downtime"))
                 .singleElement(STRING)
-                .matches(control.target(2) + "\\|<?[\\d.,]+ ms\\|\\d+ s down for \\d+ s");
+                .matches(control.target(2) + "\\|<?[\\d.,]+ ms\\|\\d+ (s|min) down for \\d+ (s|min)");
     }
 
     private static void assertLiveUpdates(ControlSite control, Browser browser) throws IOException {
