@@ -105,6 +105,16 @@ fresh_host() {
         rpm --install /shared/base.rpm 2>/dev/null'
 }
 
+# The machine's network namespace outlives it, but a real reboot also removes the interfaces that Weir has created.
+reboot_host() {
+    local device
+    kill_machine lb
+    for device in $(ip -n "$PREFIX-lb" -brief link | grep -o '^weir-[^@]*'); do
+        ip -n "$PREFIX-lb" link delete "$device" 2>/dev/null || true # deleting one end of a pair also deletes the other
+    done
+    start lb
+}
+
 # Checks that the node runs from the given directory, and that its only libbpf is from there too.
 expect_node_from() {
     local library
@@ -142,8 +152,7 @@ test_upgrades() {
     refused "$(install_commands "$format")" "previous version runs again.*$retry"
     expect_node_from /usr/lib/weir-previous
     downloaded "a failed upgrade"
-    kill_machine lb
-    start lb
+    reboot_host
     await "the previous version serves after a reboot" serves
     expect_node_from /usr/lib/weir-previous
     say "the previous version serves after a reboot"
@@ -151,8 +160,7 @@ test_upgrades() {
     [[ $format == rpm ]] && retry="dnf reinstall ./weir-*.rpm" || retry=weir/install.sh
     run "touch /etc/fixed; $retry; test ! -e /usr/lib/weir-previous; test ! -e /usr/lib/weir/only-later; sha256sum --check /shared/sums"
     expect_node_from /usr/lib/weir
-    kill_machine lb
-    start lb
+    reboot_host
     await "the new version serves after a reboot" serves
     say "the retry succeeded, and the new version serves after a reboot"
 }
