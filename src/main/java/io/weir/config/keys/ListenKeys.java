@@ -71,7 +71,7 @@ public final class ListenKeys {
         Optional<List<String>> interfaces = keys.key("interfaces", "interfaces that receive client traffic")
                 .maybe(
                         AT_LEAST_ONE,
-                        "those in the VIP's subnet, or else all that have an IP address",
+                        "interfaces in the VIP's subnet. If there are none, all interfaces with an IP address",
                         listen -> CommonKinds.some(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);
@@ -102,7 +102,7 @@ public final class ListenKeys {
                         "address", "virtual IP address (VIP), or `:local` for every address of this host")
                 .maybe(
                         ADDRESS,
-                        "`:local`; if `:interfaces` is set, any destination, including transit traffic",
+                        "`:local`. With `:interfaces`, the default matches any destination, even transit traffic",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
         Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(

@@ -105,7 +105,7 @@ public final class ProxyKeys {
                 "hello-timeout-ms",
                 "how long SNI routing waits for the TLS ClientHello",
                 HELLO_TIMEOUT,
-                "3000; with `:when-no-name :reject` 30000",
+                "3000, or 30000 with `:when-no-name :reject`",
                 ProxyOption.HELLO_TIMEOUT);
         options.optional(
                 "when-no-name",
