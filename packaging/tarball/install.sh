@@ -28,7 +28,7 @@ refuse_if_installed_otherwise() {
 }
 
 check_requirements() {
-    [ "$(uname -m)" = "$processor" ] || die "this tarball is for $processor, but this host is $(uname -m): use the host's tarball"
+    [ "$(uname -m)" = "$processor" ] || die "this tarball is for $processor, but this host is $(uname -m): use the tarball for this architecture"
     glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null || true)
     printf '%s\n' 'glibc @GLIBC@' "$glibc" | sort --version-sort --check=quiet ||
         die "this host has ${glibc:-no glibc}: use a system with glibc @GLIBC@ or newer"
@@ -40,7 +40,7 @@ check_requirements() {
     for library in $libraries; do
         ldconfig -p | grep -qF "$library " || missing="$missing $library"
     done
-    [ -z "$missing" ] || die "this host lacks$missing: install the packages that have them, then run install.sh again"
+    [ -z "$missing" ] || die "this host lacks$missing: install the packages that provide them, then run install.sh again"
 }
 
 # Copies each file next to its destination, so that a full disk or an incomplete tarball changes nothing.

@@ -6,7 +6,7 @@
     - name: Inspect both nodes
       ansible.builtin.import_tasks: inspect.yml
 
-    # A node that is out of order comes first, so that the role never touches the only working node. A new host needs a running peer to join.
+    # A stopped node comes first, so that the role never touches the only working node. A new host needs a running peer to join.
     - name: Rank the nodes as stopped, new, backup or master
       ansible.builtin.set_fact:
         weir_rank: "{{ (4 if weir_is_master else 3) if weir_in_cluster else (1 if weir_is_set_up else 2) }}"

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Finds libbpf: a package names its own copy in the property {@code weir.libbpf}, and a source tree uses the system's. */
+/** Finds libbpf: the packaged copy that the property {@code weir.libbpf} names, or else the system's library. */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class LibbpfLibrary {
 

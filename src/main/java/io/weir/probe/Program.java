@@ -60,7 +60,7 @@ public final class Program {
         return run(words, environment, timeout, reaper, () -> false);
     }
 
-    /** Runs a program, and kills it as at its timeout once {@code isCancelled} returns true. */
+    /** Runs a program, and kills it when it times out or when {@code isCancelled} returns true. */
     public static Outcome run(
             List<String> words,
             Map<String, String> environment,

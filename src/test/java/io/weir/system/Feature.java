@@ -238,7 +238,7 @@ enum Feature {
             // A discovered target always has one port.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
             case TARGETS_FROM_SRV -> List.of(PORT_RANGE, HOST_NAMES);
-            // Weir refuses a hook with BGP. The test of two masters needs neighbours that ask by ARP.
+            // Weir refuses a hook with BGP. The test of two masters needs neighbours that use ARP.
             case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);

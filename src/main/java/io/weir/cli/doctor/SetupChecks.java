@@ -17,7 +17,7 @@ public final class SetupChecks {
 
     private SetupChecks() {}
 
-    /** Returns one line for each thing that the operator must allow. Never throws. */
+    /** Returns one line for each firewall or SELinux change that the operator must make. Never throws. */
     public static List<String> warnings(Supplier<Desired> configuration, Path keepalived, Network network) {
         return HostObstacles.describe(() -> examine(configuration.get(), keepalived, network)).stream()
                 .distinct()

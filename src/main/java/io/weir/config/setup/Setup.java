@@ -84,10 +84,10 @@ public final class Setup {
                 .map(_ -> KeepalivedDraft.of(request, place, network, isShared));
     }
 
-    /** Proposes slower VRRP timers if this host is a virtual machine that would get the fast ones. */
+    /** Suggests {@code --vm-timers} if this host is a virtual machine in a pair and the option is not set. */
     public Optional<String> timerAdvice() {
         return Optional.of("note: this host is a virtual machine, and a pause of 0.15 s would move the VIPs;"
-                        + " add --vm-timers on both hosts to tolerate 2 s")
+                        + " add --vm-timers on both hosts to tolerate pauses of 2 s")
                 .filter(_ -> request.isPair() && !request.cloud().hasVmTimers() && network.isVirtualMachine());
     }
 

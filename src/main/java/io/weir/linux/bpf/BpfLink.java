@@ -66,8 +66,8 @@ public final class BpfLink implements AutoCloseable {
     }
 
     /**
-     * Attaches a program to TCX, ahead of all existing programs, because they could consume its packets. Kernels without
-     * TCX fail with EINVAL; use {@link TcFilter} there.
+     * Attaches a program to TCX, ahead of all existing programs, because they could consume its packets. Kernels
+     * without TCX fail with EINVAL; use {@link TcFilter} there.
      */
     public static BpfLink tcx(BpfProgram program, int interfaceIndex, TcDirection direction) {
         return create(
@@ -78,7 +78,7 @@ public final class BpfLink implements AutoCloseable {
                 FIRST);
     }
 
-    /** Whether the kernel has TCX. Returns false if this thread lacks CAP_NET_ADMIN, because it then cannot ask. */
+    /** Whether the kernel has TCX. Returns false if this thread lacks CAP_NET_ADMIN, which the query needs. */
     public static boolean hasTcx() {
         return hasAttachType(TCX_INGRESS);
     }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls the program of {@code :address-hook} as {@link HookSchedule} says. One thread makes all calls. */
+/** Calls the program of {@code :address-hook} according to a {@link HookSchedule}, always from one thread. */
 public final class AddressHook {
 
     private static final Logger LOG = LoggerFactory.getLogger(AddressHook.class);
@@ -73,7 +73,7 @@ public final class AddressHook {
             LOG.info("address hook {}: take {}", job.name(), job.addressesText());
         }
         schedule.ended(run(job, call.get()), now());
-        // The message has no arguments of the command, because they may be secret.
+        // The message omits the command's arguments, because they may be secret.
         failure = schedule.failure()
                 .map(why -> "the address hook " + job.name() + " cannot confirm that the network routes "
                         + job.addressesText() + " to this host: " + why

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Selects the VIPs and source addresses of which this node is the master.
+ * Selects the VIPs and source addresses that this node owns as the master.
  *
  * <ul>
  * <li>A single node, or the master of all VRRP instances: all of them. A routed VIP need not be on an interface.

@@ -62,7 +62,7 @@ public final class VipFile {
                 .toList();
     }
 
-    /** Returns the VIPs and source addresses that can move between hosts, in order. {@code nodes} never move. */
+    /** Returns the VIPs and source addresses that can move between hosts, in order, except {@code nodes}. */
     public static Stream<IpAddress> floating(Desired desired, Set<String> nodes) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(
