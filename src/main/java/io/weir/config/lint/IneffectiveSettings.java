@@ -271,7 +271,7 @@ public final class IneffectiveSettings {
     private void addressHook(String path, Proxy proxy) {
         if (desired.settings().addressHook().isPresent()
                 && proxy.listen().addresses().isEmpty()) {
-            warn(path + ".listen", "has no VIP, so :address-hook cannot move it to the master: add an :address");
+            warn(path + ".listen", "has no VIP for :address-hook to move: write its :address");
         }
     }
 
