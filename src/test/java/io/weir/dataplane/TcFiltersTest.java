@@ -1,6 +1,7 @@
 package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
@@ -85,6 +86,24 @@ class TcFiltersTest {
                     .contains("weir_ingress")
                     .isNotEqualTo(before);
             assertThat(Detach.everythingUnder(pins)).contains("removed clsact from front");
+            return null;
+        });
+    }
+
+    @Test
+    void a_shared_filter_block_prevents_neither_a_restart_nor_a_detach_with_tcx() throws Exception {
+        namespaces.in("lb", "tc qdisc add dev front ingress_block 1 egress_block 2 clsact");
+        inside(() -> {
+            assumeTrue(TcHook.Kind.ofKernel() == TcHook.Kind.LINK, "the kernel lacks TCX");
+            Image.Hook hook = new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC);
+            try (KernelDataplane first = open(StubPrograms.files(), TcHook.Kind.LINK)) {
+                first.apply(new Write.Attach("front", hook));
+            }
+            try (KernelDataplane restarted = open(StubPrograms.files(), TcHook.Kind.LINK)) {
+                assertThat(restarted.read().hooks()).containsOnly(Map.entry("front", hook));
+            }
+            Detach.everythingUnder(pins);
+            assertThat(pins).doesNotExist();
             return null;
         });
     }

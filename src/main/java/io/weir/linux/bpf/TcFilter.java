@@ -110,8 +110,10 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     public OptionalInt query() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = options(arena);
-            // The kernel returns EINVAL if the interface has no clsact qdisc.
-            Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV);
+            // The kernel returns EINVAL if the interface has no clsact qdisc. It returns EOPNOTSUPP if the qdisc has a
+            // shared filter block, or if the kernel has no TC filters at all. Weir cannot attach a filter in either
+            // case.
+            Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV, Errno.EOPNOTSUPP);
             int result = QUERY.checkExcept(absent, "querying " + this, hook(arena), options);
             return result < 0 ? OptionalInt.empty() : OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));
         }
