@@ -55,23 +55,39 @@ public final class Invitations {
         if (!token.matches("\\p{XDigit}{64}")) {
             throw new IllegalStateException("invalid token: 'weir cluster invite' prints one of 64 hexadecimal digits");
         }
-        String again = ": a token works once, for " + LIFETIME.toMinutes()
-                + " minutes, at the node that has printed it; run 'weir cluster invite' there";
-        try (Socket socket = new Socket()) {
+        // Parse the token first, because the node's handshake timeout starts with the connection.
+        LinkSecurity security = new LinkSecurity(Keyring.parse("the token", token), true);
+        Socket socket = new Socket();
+        try (socket) {
             socket.connect(address.resolve(), Dialer.HANDSHAKE_TIMEOUT_MILLIS);
             socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-            return TestHandshake.shakeHands(socket, address, new LinkSecurity(Keyring.parse("the token", token), true))
+            return TestHandshake.shakeHands(socket, address, security)
                     .reader()
                     .next(LinkKind.CONFIG.frameBytes())
-                    .orElseThrow(() -> new RefusedLinkException(LinkRefusal.NO_KEY))
+                    .orElseThrow(() -> new RefusedLinkException(LinkRefusal.TRUNCATED))
                     .content();
         } catch (RefusedLinkException refused) {
-            throw new IllegalStateException(address + " refused the token" + again, refused);
+            throw new IllegalStateException(describe(address, refused.refusal()), refused);
         } catch (IOException failed) {
             throw new IllegalStateException(
-                    "cannot reach " + address + " (" + Dialer.why(failed)
-                            + "): start weir there, and let its TCP port through firewalls",
+                    socket.isConnected()
+                            ? describe(address, LinkRefusal.TIMED_OUT)
+                            : "cannot reach " + address + " (" + Dialer.why(failed)
+                                    + "): start weir there, and let its TCP port through firewalls",
                     failed);
         }
+    }
+
+    private static String describe(PeerAddress address, LinkRefusal refusal) {
+        return switch (refusal) {
+            case NO_KEY, WRONG_KEY ->
+                address + " refused the token: a token works once, for " + LIFETIME.toMinutes()
+                        + " minutes, at the node that has printed it; run 'weir cluster invite' there";
+            // A node closes the connection without a message when its handshake timeout expires.
+            case TRUNCATED, TIMED_OUT ->
+                "the handshake with " + address
+                        + " timed out or was interrupted: run the command again, and check the load of both hosts";
+            default -> address + " " + refusal.words() + ": use the address that 'weir cluster invite' prints";
+        };
     }
 }

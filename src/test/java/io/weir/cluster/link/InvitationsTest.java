@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class InvitationsTest {
+
+    @Test
+    void a_node_that_does_not_know_the_token_is_reported_as_refusing_it() throws Exception {
+        assertThat(failureAfter(Reply.noKey().bytes())).hasMessageContaining("refused the token");
+    }
+
+    @Test
+    void a_connection_that_closes_during_the_handshake_is_not_blamed_on_the_token() throws Exception {
+        assertThat(failureAfter(new byte[0])).hasMessageContaining("timed out or was interrupted");
+    }
+
+    @Test
+    void another_protocol_on_the_port_is_not_blamed_on_the_token() throws Exception {
+        assertThat(failureAfter(new byte[200])).hasMessageContaining("does not use the cluster protocol");
+    }
+
+    /** Fetches the keys from a server that sends these bytes and then closes its side of the connection. */
+    private static Throwable failureAfter(byte[] reply) throws Exception {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+            server.setSoTimeout(30_000);
+            PeerAddress address = new PeerAddress("127.0.0.1", server.getLocalPort());
+            var failure = CompletableFuture.supplyAsync(
+                    () -> catchThrowable(() -> Invitations.fetch(address, "5a".repeat(32))),
+                    Thread.ofPlatform()::start);
+            try (Socket caller = server.accept()) {
+                caller.getOutputStream().write(reply);
+                caller.shutdownOutput();
+                return failure.get();
+            }
+        }
+    }
+}
