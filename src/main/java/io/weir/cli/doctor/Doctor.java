@@ -114,6 +114,7 @@ public final class Doctor {
             findings.addAll(Finding.problems(
                     RuntimeFile.CONFIG_PROBLEMS.of(desired.settings().pinPath()).lines()));
         }
+        check("the address hook", () -> AddressHookChecks.examine(desired.settings()));
         check("backends", backends::answers);
         if (isPrivileged) {
             check("return routes", () -> backends.routesBack(Vrrp.of(desired)));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.doctor;
 
+import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
 import io.weir.linux.KernelFile;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -32,6 +34,20 @@ record KeepalivedHostChecks(Path root) {
      * which may not read the BPF file system. A shell that merely reads the file stays in that domain.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
+
+    private static final Pattern SCRIPT_PATH = Pattern.compile("(?<![^\\s'])/[^\\s']*/weir-(ready|vips)(?![^\\s'])");
+
+    /** Reports scripts that do not exist. Only the packages install them; a source tree does not. */
+    List<Finding> missingScripts(KeepalivedFile file) {
+        return file.weirScripts().stream()
+                .flatMap(command -> SCRIPT_PATH.matcher(command).results())
+                .map(MatchResult::group)
+                .distinct()
+                .filter(script -> Files.notExists(root.resolve(script.substring(1))))
+                .map(script -> problem(file.path() + " runs " + script + ", which does not exist, so keepalived cannot"
+                        + " manage the VIPs: copy the script from the source tree's cluster-config/"))
+                .toList();
+    }
 
     List<Finding> selinux(KeepalivedFile file) {
         if (!KernelFile.text(root.resolve("sys/fs/selinux/enforce").toString()).equals("1")) {

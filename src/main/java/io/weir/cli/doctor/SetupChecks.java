@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The checks of the firewall and of SELinux that {@code weir setup} runs on its new files, before anything starts. */
+/** The checks of the firewall, SELinux and scripts that {@code weir setup} runs on its new files, before anything starts. */
 public final class SetupChecks {
 
     private SetupChecks() {}
@@ -28,6 +28,7 @@ public final class SetupChecks {
     private static List<Finding> examine(Desired desired, Path keepalived, Network network) {
         FirewallChecks firewall = new FirewallChecks();
         List<Finding> findings = new ArrayList<>(HostObstacles.ofFirewall(desired));
+        findings.addAll(AddressHookChecks.examine(desired.settings()));
         if (desired.settings().control().cluster().enabled()) {
             findings.addAll(firewall.peers(desired.settings().control().cluster(), network));
         }
@@ -37,7 +38,9 @@ public final class SetupChecks {
         if (desired.settings().control().vrrpNotifyFifo().isPresent() && Files.exists(keepalived)) {
             KeepalivedFile file = new KeepalivedFile(keepalived);
             findings.addAll(firewall.adverts(file));
-            findings.addAll(new KeepalivedHostChecks(Path.of("/")).selinux(file));
+            KeepalivedHostChecks host = new KeepalivedHostChecks(Path.of("/"));
+            findings.addAll(host.missingScripts(file));
+            findings.addAll(host.selinux(file));
         }
         return findings;
     }

@@ -156,29 +156,33 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     }
 
     public List<Finding> keepalived(Vrrp vrrp) {
-        Optional<ProcessHandle> process = HeldVips.keepalived();
+        return keepalived(vrrp, HeldVips.keepalived(), HeldVips.hasVrrpSocket(), KeepalivedFile.DEFAULT_PATH);
+    }
+
+    /** @param defaultFile the configuration to check if keepalived's process is not visible */
+    List<Finding> keepalived(Vrrp vrrp, Optional<ProcessHandle> process, boolean hasVrrpSocket, Path defaultFile) {
         if (!vrrp.isUsed()) {
             return process.map(HeldVips::fileOf).map(this::compareWithoutFifo).orElse(List.of());
         }
         // A container does not see the host's processes, but it does see keepalived's socket.
-        if (process.isEmpty() && !HeldVips.hasVrrpSocket()) {
+        if (process.isEmpty() && !hasVrrpSocket) {
             return List.of(
                     problem("keepalived is not running, so this host gets no VIP: systemctl enable --now keepalived"
                             + (Files.exists(Path.of("/usr/sbin/keepalived"))
                                     ? ""
                                     : ", after you install the package keepalived")));
         }
-        if (process.isEmpty() && !Files.exists(KeepalivedFile.DEFAULT_PATH)) {
+        if (process.isEmpty() && !Files.exists(defaultFile)) {
             return List.of(
                     warning(
                             "keepalived runs, but its configuration is not visible here, so it is not checked: in a container, add --volume /etc/keepalived:/etc/keepalived:ro"));
         }
-        KeepalivedFile file =
-                process.map(HeldVips::fileOf).orElseGet(() -> new KeepalivedFile(KeepalivedFile.DEFAULT_PATH));
+        KeepalivedFile file = process.map(HeldVips::fileOf).orElseGet(() -> new KeepalivedFile(defaultFile));
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
         findings.addAll(new FirewallChecks().adverts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
         if (process.isPresent()) { // otherwise this is a container, which does not see the host's tools
+            findings.addAll(KEEPALIVED_HOST.missingScripts(file));
             findings.addAll(KEEPALIVED_HOST.announcementTools(file, desired));
         }
         file.devices()
@@ -209,6 +213,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         });
         findings.add(warning("weir does not know which host has the VIPs, and weir-vips moves no new VIP: set"
                 + " :vrrp-notify-fifo, and vrrp_notify_fifo in " + file.path() + " (docs/high-availability.md)"));
+        findings.addAll(KEEPALIVED_HOST.missingScripts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
         readiness(file).ifPresent(findings::add);
         announcements(file).ifPresent(findings::add);

@@ -80,6 +80,24 @@ class KeepalivedHostChecksTest {
         assertThat(checks.announcementTools(file, desired)).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            /usr/bin/bash -c '/usr/libexec/keepalived/weir-ready'    | usr/libexec/keepalived/weir-ready
+            /usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ::1' | usr/libexec/keepalived/weir-vips
+            /usr/bin/bash /usr/bin/weir-ready /sys/fs/bpf/other      | usr/bin/weir-ready
+            """)
+    void a_script_is_reported_until_it_is_installed(String command, String script) throws IOException {
+        KeepalivedFile file =
+                new KeepalivedFile(write("keepalived.conf", "vrrp_script weir {\n script \"" + command + "\"\n}"));
+        KeepalivedHostChecks checks = new KeepalivedHostChecks(root);
+        assertThat(Finding.texts(checks.missingScripts(file)))
+                .singleElement()
+                .asString()
+                .contains("runs /" + script + ", which does not exist");
+        write(script, "");
+        assertThat(checks.missingScripts(file)).isEmpty();
+    }
+
     private List<String> selinux(Path keepalived) {
         return Finding.texts(new KeepalivedHostChecks(root).selinux(new KeepalivedFile(keepalived)));
     }

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -138,6 +139,20 @@ class VipChecksTest {
         assertThat(KeepalivedFile.namedBy(List.of(arguments.split(" ")))).isEqualTo(file);
     }
 
+    @Test
+    void in_a_container_keepalived_is_detected_by_its_socket_and_checked_if_its_file_is_mounted() throws IOException {
+        VipChecks checks = checks("192.0.2.1");
+        Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
+        Path file = directory.resolve("keepalived.conf");
+        assertThat(text(checks.keepalived(backup, Optional.empty(), false, file)))
+                .startsWith("PROBLEM keepalived is not running");
+        assertThat(text(checks.keepalived(backup, Optional.empty(), true, file)))
+                .matches("WARNING keepalived runs, .* --volume /etc/keepalived.*");
+        Files.writeString(file, FILE.replace("LINE", "192.0.2.81"));
+        assertThat(text(checks.keepalived(backup, Optional.empty(), true, file)))
+                .startsWith("PROBLEM the VIP 192.0.2.80 of web is missing");
+    }
+
     private String findingsWithoutFifo(String keepalived) throws IOException {
         Desired desired = ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies [{:name "old" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80} :default-target "10.0.0.1:80"}
@@ -155,14 +170,18 @@ class VipChecksTest {
                 .collect(Collectors.joining("\n"));
     }
 
-    private String findings(String keepalived, String role, String held) throws IOException {
+    private VipChecks checks(String held) throws IOException {
         Desired desired = ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:vrrp-notify-fifo "/run/weir/vrrp"}}"""))
                 .desired();
         IpAddress own = IpAddress.parse(held);
-        return text(new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))))
+        return new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))));
+    }
+
+    private String findings(String keepalived, String role, String held) throws IOException {
+        return text(checks(held)
                 .compare(
                         new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived)),
                         VipRole.Told.of(role)

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Settings;
+import io.weir.node.host.Finding;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AddressHookChecksTest {
+
+    @ParameterizedTest
+    @CsvSource({"/bin/sh, 0", "/no/such/hook, 1", "/etc/passwd, 1", "/etc, 1"})
+    void a_hook_that_cannot_be_executed_is_reported(String program, int problems) {
+        Settings withoutHook = Settings.DEFAULT.withCommands(Map.of("cloud", List.of(program, "argument")));
+        assertThat(AddressHookChecks.examine(withoutHook)).isEmpty();
+        assertThat(Finding.texts(AddressHookChecks.examine(withoutHook.withAddressHook(Optional.of("cloud")))))
+                .hasSize(problems)
+                .allMatch(text -> text.contains(program + " is missing or not executable"));
+    }
+}
