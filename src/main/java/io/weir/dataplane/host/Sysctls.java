@@ -34,7 +34,7 @@ public final class Sysctls {
     /** A container's /proc/sys is read-only and runtimes refuse mounts below it, so the host's is mounted here. */
     private static final Path MOUNTED_ROOT = Path.of("/host/proc/sys/net");
 
-    private static final Path ROOT = Files.isDirectory(MOUNTED_ROOT) ? MOUNTED_ROOT : OWN_ROOT;
+    private static final Path ROOT = root(MOUNTED_ROOT);
 
     /** The size of the read buffer: enough for an ip_local_reserved_ports value that lists every second port. */
     private static final int LONGEST = 200_000;
@@ -48,6 +48,10 @@ public final class Sysctls {
 
     public Sysctls(HostRecord record) {
         this.record = record;
+    }
+
+    static Path root(Path mounted) {
+        return Files.isDirectory(mounted) ? mounted : OWN_ROOT;
     }
 
     public List<String> forwardIpv4(String interfaceName) {
@@ -85,7 +89,7 @@ public final class Sysctls {
                     .forEach(path -> before.add(entry(path)));
             return before;
         } catch (IOException failed) {
-            throw refused(ALL_IPV6, failed);
+            throw refused(ROOT, ALL_IPV6, failed);
         }
     }
 
@@ -270,7 +274,7 @@ public final class Sysctls {
             byte[] text = new byte[LONGEST];
             return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();
         } catch (IOException failed) {
-            throw refused(path, failed);
+            throw refused(ROOT, path, failed);
         }
     }
 
@@ -279,13 +283,13 @@ public final class Sysctls {
             // The value may be empty, and the kernel ignores a write of zero bytes. So always add a newline.
             Files.writeString(ROOT.resolve(path), value + "\n");
         } catch (IOException failed) {
-            throw refused(path, failed);
+            throw refused(ROOT, path, failed);
         }
     }
 
-    private static DataplaneException refused(String path, IOException cause) {
+    static DataplaneException refused(Path root, String path, IOException cause) {
         // Java has no exception type for EROFS, but it has subclasses for a missing file and for denied access.
-        boolean mayBeReadOnly = cause.getClass() == FileSystemException.class && ROOT.equals(OWN_ROOT);
+        boolean mayBeReadOnly = cause.getClass() == FileSystemException.class && root.equals(OWN_ROOT);
         String advice = mayBeReadOnly ? "; in a container, add --volume " + OWN_ROOT + ":" + MOUNTED_ROOT : "";
         return new DataplaneException(
                 "cannot access the kernel setting " + text(path) + ": " + cause.getMessage() + advice, 0, cause);
