@@ -248,6 +248,8 @@ detach() {
 
 clean_up_after_removal() {
     rm -rf "$previous" "$previous.tmp"
+    # Otherwise systemd-networkd would add a single node's VIPs at each boot, even after they have moved to another host.
+    unit_is_overridden || grep -ls '^Address=' /etc/systemd/network/*.network.d/weir-setup.conf | xargs rm -f
     if ! in_chroot; then
         rm -f "$grant"
         rmdir "${grant%/*}" 2>/dev/null || true
@@ -263,6 +265,7 @@ purge() {
         return 0
     fi
     rm -rf /etc/weir /var/lib/weir /var/log/weir
+    rm -f /etc/systemd/network/*.network.d/weir-setup.conf* /etc/systemd/networkd.conf.d/weir-setup.conf*
     in_chroot || rm -rf /run/weir
     userdel weir 2>/dev/null || true
 }

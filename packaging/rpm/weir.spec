@@ -22,8 +22,10 @@ Requires:       bash, coreutils, findutils, grep, iproute, iputils, sed, systemd
 Requires(pre):  coreutils, sed
 Requires(post): coreutils, findutils, grep, sed, systemd
 Requires(preun): coreutils, findutils, grep, sed, systemd
-Requires(postun): coreutils, findutils
+Requires(postun): coreutils, findutils, grep
 Recommends:     keepalived, openssl-libs
+# weir-vips announces IPv6 addresses with perl.
+Recommends:     perl-interpreter, perl(Socket)
 Suggests:       bird
 
 %description

@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -144,6 +145,26 @@ class MaintainerScriptsTest {
         assertThat(changes()).hasSize(starts ? 1 : 0);
         assertThat(Files.readString(host.resolve("output")).contains(unit + " overrides it"))
                 .isNotEqualTo(starts);
+    }
+
+    @Test
+    void removal_stops_networkd_from_adding_vips_and_a_purge_deletes_the_other_drop_ins_of_setup() throws Exception {
+        Path vips = dropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
+        Path operators = dropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
+        Path pair = dropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");
+        Path routes = dropIn("networkd.conf.d/weir-setup.conf", "[Network]\nManageForeignRoutes=no\n");
+        command("userdel", NOTE);
+        assertThat(run("postrm", Map.of(), "remove")).isZero();
+        assertThat(Stream.of(vips, operators, pair, routes).filter(Files::exists))
+                .containsExactly(operators, pair, routes);
+        assertThat(run("postrm", Map.of(), "purge")).isZero();
+        assertThat(Stream.of(operators, pair, routes).filter(Files::exists)).containsExactly(operators);
+    }
+
+    private Path dropIn(String name, String text) throws IOException {
+        Path file = host.resolve("etc/systemd").resolve(name);
+        Files.createDirectories(file.getParent());
+        return Files.writeString(file, text);
     }
 
     @Test
