@@ -33,7 +33,7 @@ office() {
 }
 
 serves() { in_machine client curl -sf --max-time 3 http://192.0.2.80/; }
-master() { if in_machine lb-1 ip -brief address | grep -q 192.0.2.80; then echo lb-1; else echo lb-2; fi; }
+master() { if [[ $(in_machine lb-1 ip -brief address) == *192.0.2.80* ]]; then echo lb-1; else echo lb-2; fi; }
 
 # Applies a configuration that has one proxy with the given keys.
 serve() {

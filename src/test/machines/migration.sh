@@ -58,10 +58,10 @@ vrrp_instance VI_1 {
 END
 }
 
-has_vip() { ip -n "$PREFIX-$1" -brief address | grep -qF " $2/"; }
+has_vip() { [[ $(ip -n "$PREFIX-$1" -brief address) == *" $2/"* ]]; }
 lacks_vip() { ! has_vip "$@"; }
 answer() { ip netns exec "$PREFIX-client" timeout 1 bash -c "head -n 1 </dev/tcp/${1/://}"; }
-answers() { answer "$1" | grep -q "$2"; }
+answers() { answer "$1" | grep "$2" >/dev/null; }
 command_for_traffic() { echo "$*" >&"$traffic"; }
 step() { date "+%T  $*"; }
 

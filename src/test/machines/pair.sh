@@ -21,7 +21,7 @@ say() { printf '%4d s  %s\n' $((SECONDS - began)) "$*"; }
 fail() { echo "FAILED: $*" >&2; exit 1; }
 client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time "${TIME:-3}" "$@"; }
 serves() { echo "$(client http://192.0.2.80/) $(client 'http://[2001:db8::80]/')" | grep -x 'web-. web-.'; }
-has_vip() { in_machine "$1" ip -brief address show dev eth0 | grep -q 192.0.2.80; }
+has_vip() { [[ $(in_machine "$1" ip -brief address show dev eth0) == *192.0.2.80* ]]; }
 
 clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"

@@ -65,7 +65,7 @@ for lb in lb-1 lb-2; do
     peer=251
 done
 both_ready() { in_machine lb-1 weir-ready && in_machine lb-2 weir-ready; }
-has_vip() { in_machine "$1" ip -brief address show dev eth0 | grep -q 192.0.2.10/; }
+has_vip() { [[ $(in_machine "$1" ip -brief address show dev eth0) == *192.0.2.10/* ]]; }
 one_active() { has_vip lb-1 || has_vip lb-2; }
 await "both are ready" both_ready
 await "one has the VIP" one_active

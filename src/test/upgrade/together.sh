@@ -137,7 +137,7 @@ done
 # shellcheck disable=SC2317 # await calls it
 held() { metric "$1" lb_cluster_conntrack_sync ">= 20"; }
 # shellcheck disable=SC2317 # await calls it
-together() { in_host new curl -s http://127.0.0.1:9090/metrics | grep -q '^lb_cluster_nodes_total{state="alive",*} 2'; }
+together() { in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_cluster_nodes_total{state="alive",*} 2' >/dev/null; }
 # Whether a metric of a node satisfies a comparison, such as "== 0".
 # shellcheck disable=SC2317 # await calls it
 metric() { in_host "$1" curl -s http://127.0.0.1:9090/metrics | awk -v name="$2" "\$1 == name && \$2 $3 { found = 1 } END { exit !found }"; }
