@@ -160,7 +160,7 @@ class DashboardTest {
     void a_target_is_shown_as_not_checked_until_a_check_has_passed() {
         openPage();
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
-                .contains("Not checked");
+                .contains("Serving, not checked");
 
         rig.engine.tell(new HealthChanged(Map.of(
                 new ProxyTarget("web", Endpoint.parse("10.0.0.2:8080")),
@@ -494,7 +494,7 @@ class DashboardTest {
         browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
         browser.await("the hellos are shown", "!document.querySelector('#hellos').hidden");
 
-        assertThat(browser.text("#problems")).contains("web, server name api.example.com: all targets fail");
+        assertThat(browser.text("#problems")).contains("web, server name api.example.com: all targets are failing");
         assertThat(browser.text("#target-table")).contains("server name api.example.com", "clients of 192.168.0.0/16");
         assertThat(browser.text("#hello-table")).contains("routed", "41", "The server name matches no route.");
         browser.keep("sni-routes");
