@@ -97,7 +97,7 @@ abstract class DashboardStatisticsCases {
 
         browser.type("#find", "10.0.0.2");
         assertThat(cells(browser, "tr", columns))
-                .containsExactly(web, defaultPool, "10.0.0.2:80|? Serving, not checked|2|20|4,000 B|2,000 B");
+                .containsExactly(web, defaultPool, "10.0.0.2:80|? Not checked|2|20|4,000 B|2,000 B");
     }
 
     @Test

@@ -150,7 +150,7 @@ class DashboardTest {
         assertThat(browser.run("return " + row("10.0.0.1") + ".innerText").asText())
                 .contains("Unhealthy", "from 70", ": connection refused");
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
-                .contains("Serving", "100", "from 30", "took over from unhealthy targets");
+                .contains("Not checked", "100", "from 30", "took over from unhealthy targets");
         assertThat(browser.text("#event-list")).contains("target unhealthy", "10.0.0.1:8080 in web");
         assertThat(browser.text("#verdict-table")).contains("no_target", "dropped");
         assertThat(browser.complaints()).isEmpty();
@@ -160,7 +160,7 @@ class DashboardTest {
     void a_target_is_shown_as_not_checked_until_a_check_has_passed() {
         openPage();
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
-                .contains("Serving, not checked");
+                .contains("Not checked");
 
         rig.engine.tell(new HealthChanged(Map.of(
                 new ProxyTarget("web", Endpoint.parse("10.0.0.2:8080")),
@@ -313,7 +313,7 @@ class DashboardTest {
 
         browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
         browser.press(ENTER + TAB + ENTER);
-        browser.await("it serves again", row("10.0.0.3") + ".innerText.includes('Serving')");
+        browser.await("it serves again", row("10.0.0.3") + ".innerText.includes('Not checked')");
         assertThat(browser.complaints()).isEmpty();
     }
 

@@ -17,7 +17,7 @@ const STATES = {
   heldOpen: ['note', '◌', 'Circuit forced open'],
   down: ['note', '◌', 'Forced down'],
   serving: ['good', '●', 'Serving'],
-  unchecked: ['good', '?', 'Serving, not checked'],
+  unchecked: ['good', '?', 'Not checked'],
   spare: ['good', '○', 'Standing by'],
 };
 
