@@ -10,6 +10,7 @@
     - name: Rank the nodes as stopped, new, backup or master
       ansible.builtin.set_fact:
         weir_rank: "{{ (4 if weir_is_master else 3) if weir_in_cluster else (1 if weir_is_set_up else 2) }}"
+        weir_has_passed: false
 
     - name: Choose the order of the nodes
       ansible.builtin.set_fact:
@@ -18,6 +19,17 @@
     - name: Update the first node
       ansible.builtin.include_tasks: node.yml
       when: inventory_hostname == weir_order[0]
+
+    # In ansible-core 2.14, any_errors_fatal misses a failure in a block that has an "always" section. A failed node skips this task.
+    - name: Record that the node has not failed
+      ansible.builtin.set_fact:
+        weir_has_passed: true
+
+    - name: Require that the first node was updated
+      ansible.builtin.assert:
+        that: hostvars[weir_order[0]].weir_has_passed
+        fail_msg: "{{ inventory_hostname }} is unchanged, because {{ weir_order[0] }} failed. Fix the error above, and run the playbook again."
+        quiet: true
 
     - name: Update the second node
       ansible.builtin.include_tasks: node.yml
