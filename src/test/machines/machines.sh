@@ -155,9 +155,9 @@ later_package() {
     rm -r "$files"
 }
 
-# Waits for a command to succeed. The limit of five minutes only catches a hang, even on an overloaded host.
+# Waits up to a minute for a command to succeed.
 await() {
-    local what=$1 until=$((SECONDS + 300))
+    local what=$1 until=$((SECONDS + 60))
     shift
     until "$@" >/dev/null 2>&1; do
         ((SECONDS < until)) || { echo "timed out waiting until $what" >&2; return 1; }
