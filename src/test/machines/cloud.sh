@@ -98,10 +98,10 @@ listen_on() {
 
 # split on|off stops or restores all traffic between the balancers, over the switch and through the router.
 split() {
-    local verb=add
-    [[ $1 == on ]] || verb=delete
-    on router ip rule "$verb" from "$PRIVATE.251" to "$PRIVATE.252" blackhole
-    on router ip rule "$verb" from "$PRIVATE.252" to "$PRIVATE.251" blackhole
+    local action=add
+    [[ $1 == on ]] || action=delete
+    on router ip rule "$action" from "$PRIVATE.251" to "$PRIVATE.252" blackhole
+    on router ip rule "$action" from "$PRIVATE.252" to "$PRIVATE.251" blackhole
     ip -n "$SWITCH" link set lb-1-clients type bridge_slave isolated "$1"
     ip -n "$SWITCH" link set lb-2-clients type bridge_slave isolated "$1"
 }
