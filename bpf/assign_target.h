@@ -17,8 +17,8 @@
  */
 #define OTHER_SLOTS 128
 /*
- * The number of targets to try from the group's member list if the Maglev slots yield no usable target. This is enough,
- * because no group has this many targets on the client's own host.
+ * If the Maglev slots yield no usable target, this many targets from the group's member list are tried. This is enough,
+ * because only the targets on the client's own host are unusable, and there are always fewer of those.
  */
 #define OTHER_MEMBERS 16
 

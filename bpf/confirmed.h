@@ -2,9 +2,10 @@
 /*
  * The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has completed.
  *
- * A target that is unhealthy, drained or removed, or whose circuit is open, gets no new connection, even if a record of
- * the client's port still names it. The new connection gets a second record, which replaces the first after its
- * handshake. UDP flows move to another target within a second, but leave a drained target only when the drain ends.
+ * A target may become unavailable: unhealthy, drained, removed, or blocked by its circuit breaker. If a TCP client then
+ * reconnects from the same port, it gets a second flow with another target. That flow replaces the old one after the
+ * handshake. A UDP flow moves to another target within a second, except that it stays on a draining target until the
+ * drain ends.
  */
 #ifndef WEIR_CONFIRMED_H
 #define WEIR_CONFIRMED_H
@@ -49,7 +50,8 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
 		 * This is the first packet since this node took the flow over from a peer. Update flow->seen before
-		 * clearing FLOW_PROMOTED. Without the flag, the expiry timer resets a connection that looks idle.
+		 * clearing FLOW_PROMOTED. Otherwise the expiry timer could see the old timestamp and reset the
+		 * connection as idle.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);

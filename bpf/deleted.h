@@ -28,8 +28,8 @@
  * Whether to treat a packet from a target as unrelated to a deleted flow, although its addresses and ports match.
  * An unrelated packet is not answered with an RST.
  *
- * At TC egress, most packets count as unrelated, because that hook cannot send an answer. Also, the target runs on this
- * host, and may be replying to a new connection that another node has forwarded to it.
+ * At TC egress, most packets count as unrelated, for two reasons. First, that hook cannot send an RST back. Second, the
+ * packet may be from a target on this host, replying to a new connection that another node has forwarded.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)

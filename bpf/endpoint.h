@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Handles connections whose server or client runs on this host, while a peer forwards them. This host has a replica of
- * the peer's flow (a "shadow"). A packet that matches a shadow normally means a failover, so this host takes the
+ * Handles connections that a peer node forwards, but whose server or client runs on this host. This host has a replica
+ * of the peer's flow (a "shadow"). A packet that matches a shadow normally means a failover, so this host takes the
  * connection over. Packets of the local server or client match the shadow too, but must not cause a takeover.
  *
  * After the VIP has moved, the server of a NAT flow may be on this host and the VIP on a peer. In that case the peer
@@ -23,9 +23,9 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether a packet at egress is a local server's reply on a full-NAT flow. Such a reply is not translated at egress. It
- * first travels to the owner of the source NAT address: to a peer, or over loopback to this host. The caller must have
- * filled in scratch->rewrite.
+ * Whether a packet at egress is a local server's reply on a full-NAT flow. Such a reply is not translated at egress.
+ * The node that owns the source NAT address translates the reply on arrival. That node is a peer, or this host itself
+ * (reached over loopback). The caller must have filled in scratch->rewrite.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -67,8 +67,8 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
  * two cases:
  *
  * 1. The flow uses full NAT. The reply goes to the node that has the source NAT address.
- * 2. The flow and its listener use plain NAT, a peer has the flow and the VIP, and the reply leaves through a gateway.
- *    Plain NAT requires that gateway to be the peer.
+ * 2. A peer owns the flow and the VIP, and the reply leaves through a gateway. This case applies only if both the flow
+ *    and its listener use plain NAT, where the server's gateway must be the node with the VIP.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -86,8 +86,8 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
  * Whether a client's direct server return (DSR) packet must go to the server on this host instead of being balanced. In
  * DSR, every server has the VIP as a local address. There are two cases:
  *
- * 1. Weir on another server has already balanced the packet to this host. The source MAC shows this: it belongs to a
- *    server of the same VIP, whose kernel would never forward a packet for its own address.
+ * 1. Weir on another server has already balanced the packet to this host. The sign is a source MAC that belongs to a
+ *    server of the same VIP. Only Weir forwards such a packet, because that server's kernel would deliver it locally.
  * 2. A client on this host uses the VIP as its source address. A server on another host would send the replies to the
  *    VIP, that is, to itself.
  */

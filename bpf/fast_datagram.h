@@ -7,8 +7,8 @@
  * old flow gets no more packets and times out. With plain NAT, the target's replies still match the old flow and would
  * keep it alive, so the slow path must end it.
  *
- * A rate limit, :hash-seed, :hairpin or :cross-family turns this path off. Only the ports that are marked in
- * settings.datagram_ports try it.
+ * A rate limit, :hash-seed, :hairpin or :cross-family turns this path off. The path is tried only for datagrams whose
+ * destination port is marked in settings.datagram_ports.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
@@ -16,9 +16,9 @@
 #include "fast_handshake.h"
 
 /*
- * A flow record is stored for each pair of client socket and target, to translate the target's replies. This is how
- * often the record is renewed, by sending one datagram through the slow path. The slow path also ends the client's old
- * flow, if there is one (see above).
+ * To translate replies, Weir stores a flow record for each pair of client socket and target. This many times per
+ * second, a datagram takes the slow path to renew that record. The slow path also ends any flow that the client still
+ * has from before :per-datagram was enabled.
  */
 #define RENEWALS_A_SECOND 4
 

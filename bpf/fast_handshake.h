@@ -109,7 +109,7 @@ __noinline int forward_syn(hook_context *context, struct scratch *scratch)
 		return SLOW_PATH;
 	entry = &scratch->entry;
 	mode_plain_key(entry, packet.family, &packet.key, DIRECTION_FORWARD, settings);
-	if (!settings->port_sets) /* no proxy uses full NAT, so the cache miss can overlap with the listener lookup */
+	if (!settings->port_sets) /* without full NAT, prefetch now, so the load overlaps the listener lookup */
 		prefetch_home_bucket(entry);
 	service = listener_find(&packet);
 	if (!service || !mode_has_fast_syn(service))
@@ -335,7 +335,7 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	count_handshake(counters, flow_proxy(&entry->flow), entry->flow.target, HANDSHAKE_COMPLETED);
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
-		/* Flushing creates the flow's entry in the map "totals", as on the slow path. */
+		/* Call totals_flush() only to create the flow's element in the map "totals", as the slow path does. */
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}

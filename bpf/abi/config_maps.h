@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps that describe the configuration and the host. By default they are written from user space, by the thread of
- * the Java class Engine. If a map has another writer, its comment says so. See maps.h for the conventions.
+ * The maps that describe the configuration and the host. User space (the thread of the Java class Engine) writes these
+ * maps, unless a map's comment names another writer. See maps.h for the conventions.
  */
 #ifndef WEIR_ABI_CONFIG_MAPS_H
 #define WEIR_ABI_CONFIG_MAPS_H

@@ -131,9 +131,9 @@ struct tracing {
 	struct trace trace;
 	__u32 is_active;
 	/*
-	 * Used to find the packet's enum reason. The map "verdicts" has one counter per reason. Their low 32 bits are
-	 * copied here before the packet is handled. Afterwards, the counter that has changed gives the reason.
-	 * "| 1" makes the array's length odd, so that the struct needs no padding.
+	 * A snapshot of the per-reason counters in the map "verdicts" (low 32 bits), taken before the packet is
+	 * handled. The counter that differs afterwards identifies the packet's enum reason. "| 1" makes the array's
+	 * length odd, so that the struct needs no padding.
 	 */
 	__u32 verdicts[REASON_COUNT | 1];
 };
@@ -160,7 +160,7 @@ struct question {
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
-	/* true if the connection has ended; the reported target is the one that a new connection would get */
+	/* true if this connection has ended; the answer then describes the client's next connection */
 	__u16 is_over;
 	__u32 group_offset; /* where the Maglev table of the selected target group starts; group_size is its length */
 	__u32 group_size;

@@ -54,8 +54,8 @@ enum flow_flag {
 	/*
 	 * This node has taken the flow over from a peer. The flag is set in the flow's EVENT_OPENED event.
 	 *
-	 * With :on-idle :reset, it is also set in the flow record until the flow's first packet reaches this node. A
-	 * flow with this flag is not reset for being idle; see resets_when_idle() in flow/state.h.
+	 * With :on-idle :reset, the flag is also set in the flow record, where it keeps the flow from being reset as
+	 * idle. The flow's first packet on this node clears the flag; see resets_when_idle() in flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -174,8 +174,8 @@ struct flow {
 	};
 	union {
 		/*
-		 * A confirmed flow counts its packets and bytes here. Before they overflow, the counts are moved to the
-		 * map "totals", see flow/totals.h.
+		 * A confirmed flow counts its packets and bytes here. The counts are moved to the map "totals" before
+		 * they can overflow; see flow/totals.h.
 		 *
 		 * While a flow with a PROXY header is half open, the upper 32 bits hold the sequence number of the
 		 * client's first byte instead.
@@ -220,7 +220,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * The client is already connected from the same port directly to the target, bypassing the VIP (see flow/direct.h).
+ * The client already uses this source port for a connection to the target that bypasses the VIP (see flow/direct.h).
  * This flow would collide with that connection, so a retransmitted SYN goes to another target.
  */
 #define ANSWERED_DIRECT 2
@@ -241,8 +241,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
 	/*
-	 * Always 0, so that a lookup that reads this cache line as a struct flow sees a free record and skips it. These
-	 * eight bytes overlap flow.state, and 0 is FLOW_NONE.
+	 * Always 0. A lookup may read this cache line as a struct flow, whose state lies in these eight bytes. State 0
+	 * (FLOW_NONE) marks a free record, so the lookup skips it.
 	 */
 	__u64 none;
 	__be32 client[4];

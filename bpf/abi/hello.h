@@ -168,7 +168,7 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 struct target_options {
 	/*
 	 * The smallest MSS that the proxy's targets have announced; 0: none yet. Some targets just echo the client's
-	 * MSS, so an announced value counts only if it is below the client's.
+	 * MSS, so a value that is not below the client's MSS is ignored.
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */

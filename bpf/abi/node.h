@@ -41,8 +41,8 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * 0 in the key that the data path looks up. User space adds one more key for each proxy that listened on the
-	 * interface, with the proxy's ID in this field. It reads these IDs back after a restart.
+	 * The ID of a proxy that listened on the interface, or 0. The data path looks up only the key with 0. User
+	 * space stores the keys with proxy IDs so that it can read them back after a restart.
 	 */
 	__u32 proxy;
 };
@@ -131,8 +131,8 @@ struct settings {
 	 * The number of flows at which the table counts as nearly full.
 	 *
 	 * - Once all flows together reach this number, new UDP and DSR (direct server return) flows stay half open.
-	 * - Once TCP flows alone reach it, not counting DSR, a flow expires soon after its client sends an RST. Below
-	 *   this number, such a flow keeps its normal timeout, because the RST may be forged.
+	 * - Once the non-DSR TCP flows alone reach this number, a client's RST makes its flow expire early. Until then,
+	 *   a client's RST does not shorten the timeout, because the RST may be forged.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
@@ -169,7 +169,7 @@ struct settings {
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
-	/* The minimum time for which an idle TCP flow is kept, provided that the flow table has spare capacity. */
+	/* While the flow table has spare room, an idle TCP flow's record is kept for at least this long. */
 	__u32 tcp_retention;
 	__u32 udp_retention;
 	/* A cache of the map "local_macs", with one MAC per interface. It is indexed by interface index % 16. */

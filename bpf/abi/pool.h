@@ -19,7 +19,8 @@ struct load {
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
 	/*
-	 * The number of incomplete handshakes that began in "second" (index 0), and in the second before it (index 1).
+	 * Counts incomplete handshakes by start time. pending[0] is for the second that the field "second" holds, and
+	 * pending[1] is for the previous second.
 	 */
 	__s32 pending[2];
 	__u32 pad[11];

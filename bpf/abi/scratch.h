@@ -106,7 +106,7 @@ struct choice {
 	__u32 group;
 	__u16 is_by_client; /* true if the Maglev slot was chosen by hashing only the client's address */
 	__u16 has_turn;	    /* true if the round robin counter chose the slot, see select/pool.h */
-	/* with session persistence: a new client's key in the "first_choices" cache; 0 if the cache is not used */
+	/* for session persistence: the hash that identifies a new client in the map "first_choices"; 0 if unused */
 	__u32 client;
 };
 WEIR_ASSERT_SIZE(struct choice, 24);

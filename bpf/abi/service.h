@@ -73,8 +73,8 @@ struct service {
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
 	/*
-	 * With SERVICE_CROSS_FAMILY: the VIPs that can be the source address when a packet is translated to IPv4 ([0])
-	 * or to IPv6 ([1]). Each is the listener's first VIP of that family, as an index in the map "sources"; 0: none.
+	 * The listener's first IPv4 VIP and first IPv6 VIP, as indices in the map "sources"; 0: none. With
+	 * SERVICE_CROSS_FAMILY, they can serve as the source address of packets translated between IPv4 and IPv6.
 	 */
 	__u8 vips[2];
 	__u8 pad[2];

@@ -17,11 +17,11 @@ static __always_inline bool is_forgeable(const struct flow *flow)
 }
 
 /*
- * Whether the table is too full for another forgeable flow (see is_forgeable()). There are two limits:
- * - All flows together may reach the high watermark, which is 3/4 of the table.
- * - Forgeable flows alone may reach 2/3 of the high watermark, which is half of the table.
+ * Whether the table is too full for another forgeable flow (see is_forgeable()). That is so in two cases:
+ * - All flows together have reached the high watermark (3/4 of the table).
+ * - Forgeable flows alone fill half of the table (2/3 of the high watermark).
  *
- * The limits reserve room for TCP connections in the NAT modes, so a node with only DSR proxies needs neither.
+ * These limits reserve room for TCP connections in the NAT modes. They do not apply if all proxies use DSR.
  */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {

@@ -50,7 +50,7 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 
 struct conflicts {
 	enum confirm_result result;
-	__u32 unevictable; /* counts unevictable records with the same hash of client address and port */
+	__u32 unevictable; /* how many unevictable records share the hash of this client address and port */
 	/* With CONFIRM_AFTER_CLEANUP, these two fields hold the first 8 bytes and the id of the record to remove. */
 	__u64 obsolete_word;
 	__u64 obsolete;
@@ -186,8 +186,8 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * A half-open TCP flow gets a new start time. A UDP flow does not, because it would then look newer than flows
-	 * that began after it. Session persistence relies on this order: it uses the target of a client's newest flow.
+	 * Reset the start time of a half-open TCP flow, but not of a UDP flow. Session persistence uses the target of a
+	 * client's newest flow, so a UDP flow must not look newer than flows that began after it.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);

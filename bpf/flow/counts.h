@@ -2,7 +2,8 @@
 /*
  * Counts connections and traffic for each target, and for each pair of proxy and target.
  *
- * If more than two proxies share a target, each packet of the additional proxies costs a hash map lookup, about 20 ns.
+ * Each target has inline counters for two proxies. For any further proxy, counting a packet takes a hash map lookup,
+ * about 20 ns.
  */
 #ifndef WEIR_FLOW_COUNTS_H
 #define WEIR_FLOW_COUNTS_H

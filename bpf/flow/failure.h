@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts failed connections, and reports a limited number of them per second to user space. Beyond that limit a failure
- * costs only two lookups, so floods stay cheap.
+ * Counts failed connections, and reports a limited number of them per second to user space. Each kind of failure has
+ * its own limit. Beyond the limit, a failure costs only two map lookups, so floods stay cheap.
  *
- * A connection counts as failed when it is refused, or when its half-open record expires. Each kind of failure has its
- * own limit.
+ * A connection counts as failed when it is refused, or when its half-open record expires.
  */
 #ifndef WEIR_FLOW_FAILURE_H
 #define WEIR_FLOW_FAILURE_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Delays the RST for a connection that a node in a cluster does not know. When a route changes or a VIP moves, the
- * packets of a new connection can arrive before the peer's replica of it. The node drops those packets for a second
- * instead, and the client's retransmission then finds the replica.
+ * In a cluster, waits one second before resetting an unknown connection. When a route changes or a VIP moves, a
+ * connection's packets can reach this node before the peer has replicated the flow. This node silently drops such
+ * packets during that second. The client retransmits them, and by then the replica has normally arrived.
  */
 #ifndef WEIR_FLOW_LATE_REPLICA_H
 #define WEIR_FLOW_LATE_REPLICA_H
@@ -15,8 +15,8 @@
 #define MARKS_PER_CONNECTION 4 /* the slots of "failure_marks" that a connection may use */
 
 /*
- * Returns the mark with the time of the connection's first packet, and creates the mark if necessary. Returns NULL if
- * other connections have taken all of this connection's slots within the last second.
+ * Returns the element of the map "failure_marks" that records when this connection was first seen. Claims an element if
+ * the connection has none. Returns NULL if all candidate elements were claimed by other connections in the last second.
  */
 static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
 {
@@ -36,9 +36,11 @@ static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, 
 }
 
 /*
- * Call this for a packet of an unknown connection. If the replica may still arrive, changes scratch->reason so that the
- * packet is dropped without an RST. A connection without a mark is reset at once, so that a flood of forged packets
- * cannot keep clients waiting.
+ * Call this for a packet of an unknown connection. If a peer may still replicate the flow, changes scratch->reason so
+ * that the packet is dropped without an RST.
+ *
+ * A flood of forged packets can leave no room to record when the wait began. The connection is then reset at once,
+ * because its wait might otherwise never end.
  */
 __noinline int wait_for_replica(struct scratch *scratch)
 {

@@ -197,7 +197,7 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
-		return NULL; /* only the client matches, so leave this case to the general lookup */
+		return NULL; /* same client, but the rest of the key differs; use the general lookup */
 	if (!flow) {
 		way = second_way(way, expected);
 		/*

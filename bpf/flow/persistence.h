@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Writes the session persistence table, which binds each client to a server (see select/persistence.h). Half-open flows
- * do not write it. If a client has several flows, the newest one determines the server.
+ * create no entries. If a client has several flows, the newest one determines the server.
  *
- * Entries have no reference count. Instead, the periodic scan for expired flows renews the entry of every flow. An
- * entry therefore expires one timeout after the client's last flow has ended. The scan also recreates a lost entry.
+ * Entries have no reference count. Instead, the periodic scan for expired flows renews the entry of every flow. So an
+ * entry's timeout starts to run only when the client's last flow has ended. The scan also recreates a lost entry.
  */
 #ifndef WEIR_FLOW_PERSISTENCE_H
 #define WEIR_FLOW_PERSISTENCE_H

@@ -293,7 +293,7 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 
 	if (!key || !set)
 		return NO_SLOT;
-	/* This compare-and-swap only reads the counter. A plain load could be reordered to after the search. */
+	/* Read the counter with a compare-and-swap, because the CPU could delay a plain load past the search. */
 	reservations = __sync_val_compare_and_swap(&set->reservations, 0, 0);
 	position = port_search(key);
 	if (position < 0)

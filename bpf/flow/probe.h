@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Endpoint probes work like TCP keepalive probes. They detect TCP flows that have closed without this node's knowledge.
- * That happens if the FIN or RST went through a peer that could not report it, because the peer died or the cluster was
- * partitioned. The flow would otherwise count as an open connection of its target for hours.
+ * Keepalive probes detect TCP flows that have closed without this node's knowledge. A FIN or RST may go through a peer
+ * that cannot report it, because the peer dies or the cluster is partitioned. Without probes, the flow would then count
+ * as an open connection of its target for hours.
  *
  * A flow that may be affected is marked in flow.probes. Once the flow is idle, the expiry timer asks user space to send
  * an empty segment to both endpoints, because a BPF timer cannot send packets. An endpoint without a socket answers

@@ -122,8 +122,8 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
 	/*
-	 * An update requires that no other CPU has changed the flow's target. The key for replies contains the target,
-	 * so compare that key too. A removal (state FLOW_NONE) does not depend on the target.
+	 * An update must fail if another CPU has changed the flow's target. Comparing the DIRECTION_REPLY key detects
+	 * that, because this key contains the target. A removal (state FLOW_NONE) skips this check.
 	 */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));

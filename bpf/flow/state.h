@@ -325,9 +325,9 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 /*
  * Whether to reset this flow when it is idle. Only TCP connections of a proxy with :on-idle :reset are reset.
  *
- * A flow taken over from a peer (FLOW_PROMOTED) is exempt until one of its packets arrives here. The reason is that a
- * peer whose Java process has died still forwards packets, so a busy flow can look idle here. If the peer's whole host
- * has died, the exemption ends when a keepalive probe is answered (see flow/probe.h).
+ * A flow taken over from a peer (FLOW_PROMOTED) is exempt until one of its packets arrives here. If only the peer's
+ * Java process has died, its BPF programs still forward the packets, so a busy flow can look idle here. If the peer's
+ * whole host has died, the exemption ends when a keepalive probe is answered (see flow/probe.h).
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

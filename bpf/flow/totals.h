@@ -6,7 +6,7 @@
  *
  * The field's low half is for the forward direction, and its high half is for replies. Each half has a 10-bit packet
  * count above a 22-bit byte count. All four counts are moved as soon as one of them is half full (its top bit is set).
- * The remaining range is a safety margin: 32 CPUs can each add 64 KiB before the counts are moved, without an overflow.
+ * That leaves room for 32 CPUs to add 64 KiB each while the move is pending.
  */
 #ifndef WEIR_FLOW_TOTALS_H
 #define WEIR_FLOW_TOTALS_H

@@ -27,8 +27,8 @@ static __always_inline __u32 hook_length(hook_context *context);
 static __always_inline bool hook_is_egress(const struct packet *packet);
 
 /*
- * Whether the NIC may have stripped a VLAN tag without the current hook being able to see the tag. If so, the packet
- * looks untagged but may belong to a VLAN device.
+ * Whether the NIC may have stripped a VLAN tag that the current hook (XDP or TC) cannot see. If so, the packet looks
+ * untagged but may belong to a VLAN device.
  */
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
 

@@ -4,13 +4,13 @@
  * addressed to its MAC or through a tunnel, and replies to the client directly. So a connection's state is derived from
  * the client's packets alone:
  *
- * - The ACK that follows the SYN confirms the flow, which is then no longer half open. If no SYN was seen, any packet
- *   that arrives at least a second after the first one confirms the flow, as in UDP.
+ * - The ACK that follows the SYN confirms the flow, which is then no longer half open. If no SYN was seen, the flow is
+ *   confirmed as in UDP: by any packet that arrives at least a second after the flow's first packet.
  * - The client's FIN closes the flow. The flow's record stays, because the target may still be sending.
  * - The client's RST is handled as in nat.h.
  *
- * This host never sees the SYN-ACK, so it cannot verify the client's address. DSR flows therefore share the quota that
- * limits UDP flows in the flow table, unless the node has no proxy of another mode; see flow/capacity.h.
+ * This host never sees the SYN-ACK, so it cannot verify the client's address. DSR flows and UDP flows therefore share
+ * one quota in the flow table. The quota does not apply if all proxies use DSR; see flow/capacity.h.
  *
  * A packet whose flow is not in the table is still forwarded. Every node selects the same target for it, by a hash.
  */
@@ -45,8 +45,8 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Hide the flow from reply lookups: set its NAT source address and leave its NAT source port 0, which matches
-	 * no real reply. If reply lookups found DSR flows, two flows that differ only in their VIP would conflict.
+	 * The lookup for replies must not find DSR flows. Otherwise two flows that differ only in their VIP would
+	 * conflict. So give the flow a NAT source address with port 0, which matches no real reply.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

@@ -5,11 +5,12 @@
  *
  * Full NAT can also translate between IPv4 clients and IPv6 targets, or the reverse (MODE_CROSS_FAMILY).
  *
- * The Java class engine/plan/GroupPlan builds one lookup table for each address family of clients. With :cross-family,
- * the table of a family without targets is filled with the targets of the other family.
- * Full NAT flows are replicated in frames of version 4, and cross-family flows in frames of version 7. A peer gets them
- * only if it announces support; see the Java classes flow/FlowKind, flow/ChangesWriter and cluster/link/Identity. Nodes
- * divide the source ports among themselves in node/peers/ClusterService.
+ * The Java class engine/plan/GroupPlan builds one Maglev table for IPv4 clients and one for IPv6 clients. With
+ * :cross-family, if a group has targets of only one family, both tables hold those targets.
+ *
+ * Replicating a full NAT flow needs version 4 of the cluster's frame format, and a cross-family flow needs version 7. A
+ * peer gets these flows only if it announces support; see the Java classes flow/FlowKind, flow/ChangesWriter and
+ * cluster/link/Identity. Nodes divide the source ports among themselves in node/peers/ClusterService.
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H

@@ -77,8 +77,8 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 
 /*
  * Returns a value that depends on every flow field that mode_rewrite() has read. These reads take no lock, so
- * flow_is_unchanged() must check afterwards that the flow was not replaced by another. It takes this value as an
- * argument, which keeps the CPU from running the check before the reads.
+ * flow_is_unchanged() must check afterwards that the flow was not replaced by another. Passing the returned value to
+ * that function keeps the CPU from running the check before the reads.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
