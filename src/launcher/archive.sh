@@ -11,9 +11,9 @@ can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) ==
 # host, only "weir check" and "weir import" are recorded.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
-    # Restore the default handlers: a reload needs SIGHUP, which nohup ignores, and Ctrl-C must also stop a background node.
+    # Stop ignoring SIGHUP and SIGINT. nohup ignores SIGHUP, which a reload needs. Background jobs ignore SIGINT, which Ctrl-C sends.
     local TRAINED=(env --default-signal=HUP --default-signal=INT "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
-    TRAINING=$(mktemp -d) || return 1 # the source tree may belong to another user, so keep the keyring outside it
+    TRAINING=$(mktemp -d) || return 1 # holds a keyring, so it must be outside the source tree, which another user may own
     : >"$TARGET/training.log"
     write_training_files
     mount_bpffs
@@ -64,7 +64,7 @@ record_node() {
     kill -TERM "$NODE" 2>/dev/null || true
     wait "$NODE" || true
     NODE=
-    # In the host's network namespace, detach would see the VIPs of a real node and refuse to work.
+    # Run "weir detach" in a new network namespace. In the host's namespace, it could see the VIPs of a real node and refuse to detach.
     TRAINED=(unshare --net "${TRAINED[@]}")
     record_command detach --pin-path "$PINS" && return "$status"
 }

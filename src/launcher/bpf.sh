@@ -25,7 +25,7 @@ check_layouts() {
         die "the headers in bpf/abi do not compile without warnings; see clang's errors above"
 }
 
-# Compiles all sources in parallel, because two of them take nearly all the time. A jump table for a switch would need another map.
+# Compiles all sources in parallel, so that the two slow ones overlap. Jump tables are disabled, because they would need an extra BPF map.
 compile_bpf_directory() {
     local from=$1 to=$2 source compiler sources=() failed=
     shift 2

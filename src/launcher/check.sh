@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # Runs and counts the tests, and formats the sources. Sourced by weir.
 
-# The tests with the tag "alone", which are all slow. Emulated NICs need the CPU time that race tests would take.
+# The slow tests with the tag "alone". They run after all others, because their emulated NICs cannot share the CPU with race tests.
 TESTS_ALONE=CardsTest
 PROGRESS_SECONDS=30
 # Lines that only go to target/test.log: information, Maven's own stack traces, and its general advice.
@@ -46,7 +46,7 @@ run_tests() {
     summarise "$status"
 }
 
-# The caller may ignore SIGHUP, and every child process would inherit that.
+# Runs Maven's tests with the default SIGHUP action. Otherwise, under nohup, every process that a test starts would ignore SIGHUP.
 maven_test() {
     (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never surefire:test "$@") 2>&1 | tee -a "$TARGET/test.log" | show_progress
 }
@@ -78,7 +78,7 @@ any_matches() {
     local pattern=$1 word
     shift
     for word in "$@"; do
-        # shellcheck disable=SC2053 # it is a pattern
+        # shellcheck disable=SC2053 # $pattern is unquoted so that it matches as a glob
         [[ $word != $pattern ]] || return 0
     done
     return 1
@@ -155,7 +155,7 @@ list_slowest() {
         awk 'NR <= 5 { printf "%s%s %d s", (NR > 1 ? ", " : ""), $2, $1 }'
 }
 
-# Ends with the counts on a line of their own. Under CI a skipped test is a failure: there, everything must be able to run.
+# Prints a summary whose last line has the test counts. Under CI, a skipped test is a failure, because CI must be able to run every test.
 summarise() {
     local status=$1 reports=("$TARGET"/surefire-reports/TEST-*.xml) tests=0 failed=0 skipped=0
     if [[ -e ${reports[0]} ]]; then
@@ -216,7 +216,7 @@ run_comparison() {
         -Dweir.root="$ROOT" -cp "$(test_class_path)" io.weir.lab.CompareCommand "$@"
 }
 
-# Copies the arguments to the caller's array "arguments". A revision after --against is built, and replaced with its directory.
+# Copies the arguments to the caller's array "arguments". If --against names a git revision, builds it and passes its directory instead.
 resolve_against() {
     while (($#)); do
         [[ $1 != --against=* ]] || set -- --against "${1#*=}" "${@:2}"
@@ -245,7 +245,7 @@ build_revision() {
 run_format() {
     need_packages "${BUILD_PACKAGES[@]}" "${FORMAT_PACKAGES[@]}"
     find_java
-    # shellcheck disable=SC2034 # the function maven reads it; a parallel build needs the default log
+    # shellcheck disable=SC2034 # the function maven reads MAVEN_LOG; a concurrent build may be writing the default log
     local sources=() MAVEN_LOG=format.log
     mapfile -t sources < <(find "$ROOT/bpf" "$ROOT/src/bench" "$ROOT/src/test/kernels" -name '*.[ch]' 2>/dev/null)
     if [[ ${1:-} == --check ]]; then

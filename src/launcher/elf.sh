@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Reads what the ELF files of a tree need from the host, and checks that old systems have it. Sourced by tree.sh.
+# Finds the libraries and the glibc version that the packaged ELF files need, and checks that old systems have them. Sourced by tree.sh.
 
 OLDEST_GLIBC=2.28
 GLIBC_LIBRARIES=(ld-linux-x86-64.so.2 ld-linux-aarch64.so.1 libc.so.6 libdl.so.2 libm.so.6 libpthread.so.0 librt.so.1)
 HOST_LIBRARIES=(libelf.so.1 libz.so.1)
 
-# The higher limits that apply only if the user asks for Debian's OpenJDK (see runtime.sh).
+# The glibc version and the extra libraries that a package may require if the user asks for Debian's OpenJDK (see runtime.sh).
 GLIBC_OF_DEBIAN_JDK=2.38
 LIBRARIES_OF_DEBIAN_JDK=(libgcc_s.so.1 libstdc++.so.6)
 
@@ -28,7 +28,7 @@ needed_glibc() {
     { echo "$OLDEST_GLIBC" && read_elf_files --version-info "$1" | sed -n 's/.* Name: GLIBC_\([^ ]*\) .*/\1/p'; } | sort -V | tail -n 1
 }
 
-# Prints the libraries that a tree needs from the host, except those of glibc. With a second argument, only for that file of the tree.
+# Prints the libraries that a tree needs from the host, except those of glibc. An optional second argument selects one file of the tree.
 needed_libraries() {
     read_elf_files --dynamic "${2:-$1}" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' | sort -u |
         comm -23 - <({ printf '%s\n' "${GLIBC_LIBRARIES[@]}" && find "$1" -name '*.so*' -printf '%f\n'; } | sort)

@@ -32,7 +32,7 @@ is_offered() { [[ -n $(apt-cache madison "$1" 2>/dev/null) ]]; }
 # The clang versions whose BPF programs load on every supported kernel (see src/test/kernels/load-on.sh). The best-tested version is first.
 CLANG_VERSIONS=(19 20 21 22 18)
 
-# Prints the path of a supported clang. Kernels reject the code of older versions, and newer versions are not tested yet.
+# Prints the path of a supported clang. Kernels reject BPF code from an older clang, and a newer clang is not tested yet.
 find_clang() {
     local name version
     for name in "${CLANG_VERSIONS[@]/#/clang-}" clang; do

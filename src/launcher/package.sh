@@ -51,7 +51,7 @@ parse_choices() {
     done
 }
 
-# Uses the options that run_package has parsed.
+# Builds each requested format for each requested architecture. run_package has already parsed the options into variables.
 package_now() {
     local began=$SECONDS version architecture format tree
     SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(commit_time)}
@@ -80,7 +80,7 @@ last_commit() {
 
 commit_time() { last_commit %ct || stat -c %Y "$ROOT/pom.xml"; }
 
-# A snapshot version sorts before its release, and after the snapshots of earlier commits.
+# Prints the version, with -SNAPSHOT replaced by ~ and the commit time. Snapshots then sort by commit time, and before their release.
 package_version() {
     local version
     version=$(sed -n '0,/<version>/s/.*<version>\(.*\)<\/version>.*/\1/p' "$ROOT/pom.xml")

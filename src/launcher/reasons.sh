@@ -26,8 +26,8 @@ dashboard_rows() {
     done
 }
 
-# Copies a template to this path, with standard input after the template's marker. An unchanged file keeps its timestamp, or Maven would
-# recompile everything.
+# Copies a template to the given path, and inserts standard input after the line GENERATED ROWS. An unchanged file is not rewritten, because
+# a new timestamp would make Maven recompile everything.
 fill() {
     local file=target/generated/$1 text
     text=$(sed '/GENERATED ROWS/r /dev/stdin' "src/main/templates/${1##*/}")

@@ -9,7 +9,7 @@
 # The Java modules that the node uses. jdk.crypto.ec is for TLS, and jdk.zipfs for the dashboard's files.
 JAVA_MODULES=java.base,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.management,jdk.net,jdk.unsupported,jdk.zipfs
 
-# The source of Debian's OpenJDK, and of the libraries with which an emulated JDK runs.
+# The Debian release that supplies Debian's OpenJDK, and the libraries that a JDK needs to run under qemu.
 JDK_SUITE=trixie
 EMULATION_LIBRARIES=(libc6 libgcc-s1 libstdc++6 zlib1g)
 
@@ -70,7 +70,8 @@ emulate_tool() {
 
 runtime_checksum() { sha256sum "$JDK/release" "$ROOT/src/launcher/runtime.sh" | sha256sum; }
 
-# Writes the runtime to DIRECTORY/runtime. Each JDK needs its own jlink: Temurin has no jmod files from which another jlink could link.
+# Writes the runtime to DIRECTORY/runtime. Uses the chosen JDK's own jlink, because Temurin lacks the jmod files that another JDK's jlink
+# would need.
 link_runtime() {
     local runtime=$1/runtime tools=$JDK processor
     processor=$(processor_of "$ARCHITECTURE")

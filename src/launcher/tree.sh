@@ -21,10 +21,10 @@ HOME_OF_PACKAGE=usr/lib/weir
 JARS_OF_PACKAGE=usr/share/weir/lib
 LIBBPF_OF_PACKAGE=$HOME_OF_PACKAGE/libbpf.so.1
 
-# The list of archived classes. It is committed because timers and threads can make two training runs load different classes.
+# The list of archived classes. It is committed to keep builds reproducible, because two training runs can load different classes.
 ARCHIVED_CLASSES=packaging/archive.classes
 
-# Arguments: the directory, the version, the architecture, and a non-empty text to update the list of archived classes.
+# Arguments: the directory, the version, the architecture, and a flag. If the flag is not empty, the list of archived classes is updated.
 build_tree() {
     local tree=$1 version=$2 ARCHITECTURE=$3 train=$4 JDK EMULATED
     choose_jdk "$tree"
@@ -62,7 +62,7 @@ program_checksum() {
     } | sha256sum
 }
 
-# Puts the parts that take long to build into TREE.program. Arguments: the tree, the version, and build_tree's last argument.
+# Builds the slow parts of the tree in TREE.program. Arguments: the tree, the version, and the flag to update the list of archived classes.
 assemble_program() {
     local program=$1.program
     say "building the installation tree for $ARCHITECTURE"
@@ -104,7 +104,8 @@ copy_support_files() {
     install -D -m 644 -t "$tree/usr/share/weir/selinux" "$ROOT/cluster-config/weir-keepalived.cil"
     install -D -m 755 "$ROOT/packaging/restore-addresses" "$tree/usr/lib/NetworkManager/dispatcher.d/50-weir"
     install -D -m 644 "$ROOT/packaging/network-manager.conf" "$tree/usr/lib/NetworkManager/conf.d/50-weir.conf"
-    # SELinux lets keepalived run scripts only from this directory. Existing keepalived files name the two copies below.
+    # SELinux lets keepalived run scripts only from /usr/libexec/keepalived. The scripts are also installed at two other paths, which
+    # existing keepalived configurations use.
     install -D -m 755 -t "$tree/usr/libexec/keepalived" "$ROOT"/cluster-config/weir-{ready,vips}
     install -D -m 755 "$ROOT/cluster-config/weir-ready" "$tree/usr/bin/weir-ready"
     install -D -m 755 "$ROOT/cluster-config/weir-vips" "$tree/usr/lib/weir/weir-vips"

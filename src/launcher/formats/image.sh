@@ -3,9 +3,9 @@
 # Builds the OCI image from the installation tree. Sourced by package.sh. The image has two layers: a base of unpacked Debian packages, and
 # the tree. No container registry is needed, and the same package versions give the same bytes.
 
-# The packages of the base, besides their dependencies. libc-bin has the locale C.UTF-8, external health checks use util-linux, grep and sed,
-# diffutils is for `weir setup --diff`, and nftables lets Weir check the host's firewall. apt also finds libelf1 and libssl3 where their
-# names end in t64.
+# The packages of the base layer; apt adds their dependencies. libc-bin has the locale C.UTF-8, external health checks use util-linux, grep
+# and sed, diffutils is for `weir setup --diff`, and nftables lets Weir check the host's firewall. Newer Debian releases add the suffix t64
+# to libelf1 and libssl3, but apt still accepts the old names.
 IMAGE_PACKAGES=(base-files coreutils dash diffutils grep iproute2 libc-bin libelf1 libssl3 nftables sed tini util-linux zlib1g)
 
 IMAGE_NAME=localhost/weir:latest
@@ -25,7 +25,8 @@ build_image() {
     rm -rf "$work"
     mkdir -p "$work/layout/blobs/sha256"
     cp -a "$1" "$work/root"
-    # Without a default configuration, a container that lacks the mount fails instead of removing the proxies of the running data path.
+    # Remove the default configuration, so that a container fails to start if the user forgot to mount one. Otherwise the container would
+    # load the empty default, and so remove all proxies from the running data path.
     rm "$work/root/etc/weir/weir.edn"
     install -m 755 "$ROOT/packaging/container/entrypoint" "$work/root/$HOME_OF_PACKAGE/"
     install -D -m 644 -t "$work/root/usr/share/weir/container" "$ROOT"/packaging/container/{compose.yaml,weir.container}
@@ -50,7 +51,7 @@ update_image_base() {
     mkdir -p "$base"/{lists,archives}/partial
     : >"$base/status"
     image_apt "$@" update || die "apt could not fetch the package lists for $2: see its errors above"
-    # apt omits the packages that it has already downloaded, so remove them first.
+    # Delete earlier downloads first, because --print-uris does not list packages that are already downloaded.
     rm -f "$base"/archives/*.deb
     wanted=$(image_apt "$@" --print-uris install "${IMAGE_PACKAGES[@]}" | cut -d ' ' -f 2 | sort) ||
         die "apt does not offer the image's packages for $2: see its errors above"
@@ -66,7 +67,8 @@ update_image_base() {
     echo "$wanted" >"$base/contents"
 }
 
-# Runs apt-get with this host's sources but with a separate, empty state. Arguments: the state's directory, the architecture, and apt's own.
+# Runs apt-get with this host's sources but with a separate, empty state. Arguments: the state directory, the architecture, and the
+# arguments for apt-get.
 image_apt() {
     apt-get -qq --no-install-recommends -o "APT::Architecture=$2" -o "APT::Architectures=$2" -o "APT::Sandbox::User=$(id -un)" \
         -o "Dir::State=$1" -o "Dir::State::status=$1/status" -o "Dir::Cache=$1" -o Acquire::Languages=none "${IMAGE_SOURCES[@]}" "${@:3}"

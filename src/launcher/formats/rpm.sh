@@ -18,7 +18,8 @@ build_rpm() {
     set_times "$work/tree"
     rpm_file_list "$work/tree" >"$work/files"
     with_lifecycle "$ROOT/packaging/rpm/weir.spec" 's/%/%%/g' >"$work/weir.spec"
-    # HOME keeps out the builder's ~/.rpmmacros. Every rpm version can read gzip and SHA-256 (algorithm 8), which FIPS mode requires.
+    # HOME is overridden so that rpmbuild ignores the user's ~/.rpmmacros. The payload uses gzip, which every rpm version can read. File
+    # digests use SHA-256 (algorithm 8), which FIPS mode requires.
     HOME=$work TZ=UTC rpmbuild -bb --target "$processor-linux" --define "_topdir $work" --define "_tmppath $work" \
         --define "_rpmdir $TARGET" --define "_rpmfilename $file" --define "_binary_payload w$GZIP_LEVEL.gzdio" \
         --define '_binary_filedigest_algorithm 8' --define '_buildhost reproducible' --define 'use_source_date_epoch_as_buildtime 1' \

@@ -17,8 +17,8 @@ build_tarball() {
         sed "s/@VERSION@/$2/; s/@PROCESSOR@/$processor/; s/@GLIBC@/$(needed_glibc "$1")/; s/@LIBRARIES@/$(needed_libraries "$1" | xargs)/" >"$root/install.sh"
     chmod 755 "$root/install.sh"
     cp "$root/install.sh" "$root/usr/lib/weir/" # so that Weir can be removed without the tarball
-    # install.sh installs the files in this order. The list itself is first, because it marks even an interrupted installation as the
-    # tarball's. The configuration is not listed, because it is never replaced or removed.
+    # Write the list of files, in the order in which install.sh installs them. The list names itself first, so that install.sh can recognize
+    # even an interrupted installation by that file. The configuration is not listed, because it is never replaced or removed.
     { echo "$list" && find "$root/usr" ! -type d -printf '/usr/%P\n' | LC_ALL=C sort; } >"$work/list"
     mv "$work/list" "$root$list"
     tar --create --directory "$work" --format=gnu --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \

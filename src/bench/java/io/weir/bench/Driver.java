@@ -31,9 +31,9 @@ final class Driver implements AutoCloseable {
     /** How a {@link Step} uses the translated source address and port that the load balancer chose for a flow. */
     enum Sources {
         IGNORE,
-        /** Saves the source address and port of the forwarded packet. Its address family must not change. */
+        /** Saves the source address and port of the forwarded packet. Does not work for IPv4/IPv6 translation. */
         RECORD,
-        /** Addresses the frame to the source that {@link #RECORD} has saved for the flow, instead of to the client. */
+        /** Sends the frame to the address and port that {@link #RECORD} saved, instead of to the client. */
         REPLY
     }
 

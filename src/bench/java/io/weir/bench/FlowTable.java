@@ -46,7 +46,7 @@ final class FlowTable implements AutoCloseable {
     private final StructMemory walk;
 
     /**
-     * Loads the helper programs on top of existing maps.
+     * Loads the BPF programs of table.bpf.c, and makes them use existing maps.
      *
      * @param maps returns a map of Weir's data path by its name
      * @param pairs the flow table of the baseline program, if its lookups should be measured too
@@ -154,7 +154,7 @@ final class FlowTable implements AutoCloseable {
         }
     }
 
-    /** Spreads the last-seen times of a family's flows over the last half second, as with steady traffic. */
+    /** Spreads the last-seen times of one IP version's flows over the last half second, as with steady traffic. */
     void age(Addresses net) {
         describe(net, WeirTables.TCP);
         TestRun.packet(new byte[Frame.BYTES]).on(object.program("age_flows"));

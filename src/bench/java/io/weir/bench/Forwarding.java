@@ -127,8 +127,8 @@ final class Forwarding implements Part {
         }
 
         /**
-         * Sets up masquerading. One source address has too few ports for all flows to one target port, so nftables
-         * spreads the flows over four target ports.
+         * Sets up masquerading. With a single target port, the one source address would run out of source ports. So
+         * nftables spreads the flows over four target ports.
          */
         void masquerade() throws Exception {
             router.in(Router.BALANCER, """

@@ -50,7 +50,7 @@ final class Handshakes implements Part {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
             int singles = rounds * SINGLE_FLOWS;
             for (Addresses net : families) {
-                // The first "singles" flow numbers are reserved for handshakes that are timed one by one.
+                // Skip the flow numbers that the second loop uses to time handshakes one by one.
                 driver.goOnFrom(singles);
                 Row row = inTurns(
                         "in batches, v" + net.family(),

@@ -17,7 +17,7 @@ import java.util.function.IntConsumer;
  */
 final class JavaChanges {
 
-    /** The names of the kinds of change, in the order of {@link #on}. */
+    /** A name for each kind of change, in the same order as the actions that {@link #on} returns. */
     static final List<String> KINDS =
             List.of("a weight", "a target", "a source route", "a drain", "declared health", "a proxy");
 

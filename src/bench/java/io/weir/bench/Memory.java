@@ -25,7 +25,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** The number of memory samples (one per second) is this factor times {@code Effort.loadSeconds()}. */
+    /** Multiplies {@code Effort.loadSeconds()} to give the number of memory samples. One sample is taken per second. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";

@@ -25,7 +25,7 @@ final class Packets implements Part {
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /** The performance goal for a packet that matches no listener, as a fraction of the time of one memory access. */
+    /** The time limit for processing a packet that matches no listener, as a fraction of the main memory latency. */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;

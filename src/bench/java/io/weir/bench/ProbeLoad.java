@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
  * A process that health-checks many targets once a second, and prints how late the results were. The targets are
  * addresses in 127.0.0.0/8, all served by one server.
  *
- * <p>Ideally, a target's results arrive exactly one second apart. A result's lateness is its delay against that
- * schedule. The schedule is shifted so that the target's least delayed result has a lateness of 0.
+ * <p>Ideally, a target's results arrive exactly one second apart. Lateness is how far a result is behind such a
+ * one-second schedule. The target's most punctual result defines the schedule, and so has a lateness of 0.
  */
 final class ProbeLoad implements HealthProber.Sink {
 

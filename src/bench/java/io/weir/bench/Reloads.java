@@ -58,7 +58,7 @@ final class Reloads implements Part {
         double[] whole = new double[rounds];
         double[] idle = new double[rounds];
         for (int round = -WARM; round < rounds; round++) {
-            int at = Math.max(0, round); // warm-up rounds are negative; round 0 overwrites their results
+            int at = Math.max(0, round); // warm-up rounds (below 0) use index 0, which round 0 overwrites
             weir.write(LargeConfig.pairs(++seed));
             long spent = weir.spentNanos();
             node[at] = seconds(() -> require(changes(calls), CHANGES));

@@ -25,8 +25,8 @@ final class Sni implements Part {
     private static final int CONNECTIONS = 64;
 
     /**
-     * This benchmark runs this many times the usual number of rounds. It needs more samples, because the CPU time of a
-     * handshake is small compared with the noise on a shared machine.
+     * Multiplies the usual number of rounds. This benchmark needs more samples, because the CPU time of a handshake is
+     * small compared with the noise on a shared machine.
      */
     private static final int ROUNDS_FACTOR = 5;
 

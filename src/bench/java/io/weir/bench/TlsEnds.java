@@ -69,7 +69,7 @@ final class TlsEnds {
         }
     }
 
-    /** Builds the programs, makes a certificate and records a handshake, all in the directory {@code files}. */
+    /** Compiles the C programs, creates a certificate, and saves one TLS handshake's messages, all in {@code files}. */
     TlsEnds(Site site, Path files) {
         this.site = site;
         this.files = files;

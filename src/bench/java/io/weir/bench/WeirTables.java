@@ -56,8 +56,8 @@ final class WeirTables implements AutoCloseable {
     private static final int SLOTS = 65537;
 
     /**
-     * A target group's offset in the BPF map {@code members} is its offset in the map {@code slots} (the Maglev
-     * tables), divided by this number.
+     * The number of Maglev slots per entry of the BPF map {@code members}. Dividing a target group's offset in the map
+     * {@code slots} by this number gives the group's offset in {@code members}.
      */
     private static final int SLOTS_A_MEMBER = 16;
 

@@ -19,7 +19,7 @@ public interface Rebalances {
         PLANNED,
         RUNNING,
         BALANCED,
-        /** The rebalance has ended without reaching the shares. */
+        /** The rebalance has ended, but the connections are still not balanced. */
         INCOMPLETE,
         /** The rebalance was ended early, for example because a target failed. */
         STOPPED

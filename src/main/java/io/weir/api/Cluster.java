@@ -71,8 +71,9 @@ public interface Cluster {
 
     /**
      * Sets a target's health, circuit or drain state on all nodes, including this one. For health, the latest call
-     * wins. A drain lasts until it is undone. Throws RefusedException (NOT_NOW) if there is no cluster or it does not
-     * share this kind of state. Also throws it if this node tracks too many targets that are not configured here.
+     * wins. A drain lasts until it is undone. Throws RefusedException (NOT_NOW) if there is no cluster, or if the
+     * cluster does not share this kind of state. This node stores states for only a limited number of targets outside
+     * its own configuration, and throws the same exception beyond that limit.
      */
     void broadcast(Decision decision);
 

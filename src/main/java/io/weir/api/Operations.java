@@ -30,12 +30,12 @@ public interface Operations extends AutoCloseable {
 
     Proxies proxies();
 
-    /** Returns a proxy's source routes. For an unknown proxy, this call succeeds, but calls on the result fail. */
+    /** Returns a proxy's source routes. If the proxy does not exist, the methods of the returned object throw. */
     Routes routes(String proxy);
 
     /**
-     * Returns the SNI routes of a proxy. If the proxy does not exist, this call succeeds, but operations on the result
-     * fail. The default implementation throws RefusedException (UNSUPPORTED).
+     * Returns the SNI routes of a proxy. If the proxy does not exist, the methods of the returned object throw. The
+     * default implementation throws RefusedException (UNSUPPORTED).
      */
     default SniRoutes sniRoutes(String proxy) {
         throw new RefusedException(

@@ -34,7 +34,7 @@ public final class Failures {
         } catch (IllegalStateException e) {
             throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
         } catch (LinkageError e) {
-            // Class initializers load libbpf, and their errors hide the cause. Loading it again reports the cause.
+            // A class initializer may have failed to load libbpf. Load it again to get an error that says why.
             ofKernel(LibbpfLibrary::load);
             throw e;
         }

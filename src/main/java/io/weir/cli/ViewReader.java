@@ -72,7 +72,7 @@ public final class ViewReader {
         List<Class<?>> classes = new ArrayList<>();
         for (RecordComponent component : view.getRecordComponents()) {
             boolean unwrapped = component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
-            String key = kebab.translate(component.getName()).intern(); // speeds up lookups, as Jackson interns too
+            String key = kebab.translate(component.getName()).intern(); // lookups are faster: Jackson interns its keys
             Reader value = reader(component.getGenericType());
             components.add(unwrapped ? value : object -> value.read(object.path(key)));
             classes.add(component.getType());

@@ -25,12 +25,12 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Discards the histograms of targets that are not in {@code present}, even if nothing scrapes the metrics. */
+    /** Discards the histograms of targets not in {@code present}. This frees them even if Prometheus never scrapes. */
     public void keep(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }
 
-    /** Visits the histograms of the targets in {@code present}, in its order. Discards those of all other targets. */
+    /** Visits the histogram of each target in {@code present}, in that set's order. Discards all other histograms. */
     void forEach(Set<ProxyTarget> present, BiConsumer<ProxyTarget, Histogram> visitor) {
         keep(present);
         present.forEach(

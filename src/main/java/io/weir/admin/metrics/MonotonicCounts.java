@@ -21,7 +21,10 @@ final class MonotonicCounts<K, S> {
     /** The number of removed targets or proxies whose counts are remembered, in case they are added again. */
     private static final int REMEMBERED = 16_384;
 
-    /** The separate limit for discovered targets, which rarely return and must not displace configured ones. */
+    /**
+     * Like {@link #REMEMBERED}, but for targets discovered from files or SRV records. These rarely return, so they have
+     * their own limit and cannot evict the counts of configured targets.
+     */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 
     private final int numbers;
@@ -43,7 +46,10 @@ final class MonotonicCounts<K, S> {
         /** The counter values from the previous scrape, for each data path slot that is still in use. */
         private Map<S, long[]> last = Map.of();
 
-        /** Stays true after the removal, because a removed target is still listed while it has connections. */
+        /**
+         * Whether the key was ever in the configuration. The flag is never cleared, because a removed target is still
+         * published while it has connections, and must not be mistaken for a discovered target.
+         */
         private boolean wasConfigured;
 
         Account(long[] carried) {
@@ -78,7 +84,7 @@ final class MonotonicCounts<K, S> {
      * Converts the data path's current counter values into values that never decrease.
      *
      * @param now the current values, by key and by data path slot
-     * @param isConfigured false for a key that may belong to a discovered target
+     * @param isConfigured tests whether a key is in the configuration, rather than discovered from a file or DNS
      * @return the values to publish for each key
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {

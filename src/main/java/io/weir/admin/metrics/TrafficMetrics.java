@@ -74,8 +74,8 @@ final class TrafficMetrics {
     }
 
     /**
-     * Matches the targets that are configured by address or host name. If no proxy has a source, it matches every
-     * endpoint, including removed targets.
+     * Returns a test for whether a target is listed in the configuration, rather than discovered from a file or SRV
+     * records. If no proxy uses discovery, the test is always true, even for removed targets.
      */
     private static Predicate<Endpoint> configured(Snapshot snapshot) {
         if (snapshot.proxies().stream().noneMatch(status -> TargetSource.isUsedBy(status.proxy()))) {

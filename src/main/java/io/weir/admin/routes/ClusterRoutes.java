@@ -154,7 +154,8 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
 
     /**
      * Returns a warning if the node uses BGP and has a source NAT address outside the announced source networks.
-     * Replies to that address can reach only this node, so the address's connections break if this node goes down.
+     * Replies to that address can reach only this node. If this node goes down, the connections that use the address
+     * break.
      */
     private String fullNatWarning() {
         BgpStatus bgp = node.bgp().get();

@@ -135,7 +135,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Events that wait until all earlier route changes are sent, so that no event precedes its cause. */
+        /** Events that are held back until the pending route changes are sent, because those may have caused them. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {
@@ -287,8 +287,8 @@ public final class EventStreams implements AutoCloseable {
         }
 
         /**
-         * Moves new route changes to the backlog, and discards the backlog if it is too long. If the client stops
-         * reading, its thread blocks and cannot call this method, so a background thread calls it too.
+         * Moves new route changes to the backlog, and discards the backlog if it is too long. A background thread also
+         * calls this method, because the client's own thread blocks when the client stops reading.
          */
         synchronized void collect() {
             for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {

@@ -124,7 +124,10 @@ record OneTargetRoutes(ManagedNode node) {
                                         + ": write it as 'weir history current' does")));
     }
 
-    /** Refuses to change a discovered target. A 404 would let {@code --if-needed} report success. */
+    /**
+     * Returns an error if the target was discovered from a file or SRV records, because the API cannot change such a
+     * target. The error is not a 404, because {@code --if-needed} would treat a 404 as success.
+     */
     private Optional<HttpError> discovered(String target, Proxy proxy) {
         return node.operations().proxies().find(proxy.name()).stream()
                 .flatMap(status -> status.targets().stream())

@@ -58,7 +58,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();
         while (true) {
-            // The first write after a disconnect still succeeds. This extra one detects it before the next resets.
+            // Detect a disconnected client before resetting more connections. This takes an extra write, because the
+            // first write after a disconnect still succeeds.
             EventStreams.send(out, ": alive\n\n");
             long began = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()
@@ -68,7 +69,7 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
             if (view.status() != RebalanceStatus.RUNNING) {
                 return;
             }
-            // A step scans the flow table. With a large table, the longer pause limits that to half of one CPU.
+            // Each step scans the flow table. Pause at least as long as the step took, to use at most half of one CPU.
             Thread.sleep(Math.max(PAUSE_MS, System.nanoTime() / 1_000_000 - began));
         }
     }

@@ -25,7 +25,8 @@ public record RevisionRoutes(ManagedNode node) {
 
     /**
      * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} (discarded after a network
-     *     partition), or {@code aside} (discarded, but an operator acknowledged the loss or the same text was kept)
+     *     partition), or {@code aside}. A discarded revision is {@code aside} if its loss needs no attention, for
+     *     example because an operator acknowledged it
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}

@@ -145,7 +145,7 @@ public record Route(
         return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
     }
 
-    /** Makes the route reserve heap memory before it builds a list of all targets. Set the handler first. */
+    /** Wraps the handler, so that it reserves heap before it lists all targets. Call this after {@link #by}. */
     Route withRowMemory() {
         return by(call -> {
             call.admitRows();

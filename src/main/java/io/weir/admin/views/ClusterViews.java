@@ -96,8 +96,8 @@ public final class ClusterViews {
      * @param sinceMs the time spent in the current state
      * @param inSync whether this node has received the listed node's target states and connections
      * @param shadows the number of the listed node's connections that are replicated to this node
-     * @param peerRoles the peer's distinct VRRP roles, such as {@code master}. Empty for this node, and for a peer that
-     *     is not alive, has no VRRP or is too old to report its roles
+     * @param peerRoles the peer's distinct VRRP roles, such as {@code master}. Empty for this node and for peers that
+     *     are not alive. Also empty if the peer has no VRRP, or its Weir version does not report roles
      */
     public record ClusterNodeView(
             String name,

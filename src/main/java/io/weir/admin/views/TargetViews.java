@@ -59,7 +59,8 @@ public final class TargetViews {
      * @param checkedBy the ids of the nodes that check the target instead of this node
      * @param checkedByNames the display names of those nodes
      * @param reason a text that explains the effective weight; programs should use {@code reasonKind} and {@code cause}
-     * @param cause why the target is excluded, or null. If all targets are down and still used, why this one is down
+     * @param cause why the target is down or otherwise excluded, or null. It is also set for a down target that still
+     *     gets traffic because all targets are down
      * @param openConnections the connections that count against the target's limit; null without a limit
      * @param discovered whether the target comes from a file or from SRV records
      * @param checkDurationMs the duration of this node's last check, passed or failed; null if there is none

@@ -82,8 +82,8 @@ public record NodeAddress(
      * still be able to reach the running node.
      *
      * @param isExplicit whether the user also gave a URL
-     * @throws CommandFailure if the path looks mistyped: the file is missing, no URL was given, and no node was started
-     *     with the file. Continuing could send the command to the wrong node
+     * @throws CommandFailure if the file does not exist, unless a URL was given or a node was started with that file.
+     *     The path is then probably mistyped, and continuing could send the command to the wrong node
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
@@ -159,7 +159,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // omit the cause: the user may have given the key as the file name
+        } catch (NoSuchFileException missing) { // omit the cause: it shows the file name, which might be the key itself
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(

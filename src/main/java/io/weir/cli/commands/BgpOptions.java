@@ -72,7 +72,10 @@ final class BgpOptions {
         return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
     }
 
-    /** Adds prefix lengths to this node's source addresses, using the inviting node's configuration {@code ofPeer}. */
+    /**
+     * Adds prefix lengths to the source addresses of a node that joins a cluster. The lengths come from {@code ofPeer},
+     * the configuration text of the node that invited it.
+     */
     static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
         Settings peer = ofPeer.contains(":source-networks")
                 ? ConfigFile.parse(ofPeer, "the inviting node's file").settings()

@@ -32,7 +32,10 @@ final class CloudOptions {
         return new Cloud(Optional.ofNullable(hook).map(CloudOptions::path), vmTimers);
     }
 
-    /** The path appears in EDN and in the peer's command line, so it must not need quoting. */
+    /**
+     * Returns the path of the --address-hook program. Special characters are rejected, because the path is written
+     * without escaping into the configuration file and into the setup command for the peer.
+     */
     private static String path(String program) {
         refuseIf(
                 !program.matches("aws|hetzner|/[A-Za-z0-9._/-]+"),

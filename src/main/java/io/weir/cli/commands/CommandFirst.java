@@ -47,7 +47,7 @@ final class CommandFirst {
         return word.equals(HELP) || word.equals(VERSION);
     }
 
-    /** Whether the word after {@code before} is an option's value, like {@code status} in {@code -c status}. */
+    /** Whether {@code before} ends with an option that needs a value, so that the next word is not a command. */
     private static boolean isValue(List<String> before, Supplier<CommandLine> weir) {
         if (before.isEmpty()) {
             return false;

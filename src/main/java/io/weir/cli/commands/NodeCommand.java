@@ -29,7 +29,7 @@ abstract class NodeCommand extends PrintingCommand {
     /** Runs the command against a node, and returns the exit code. */
     abstract int call(NodeClient client);
 
-    /** Prints the changes of a new revision and their effects, and then the result. */
+    /** Prints what a new configuration revision changes, the effects of those changes, and the node's message. */
     final int report(JsonNode response) {
         show(response, RevisionResultView.class, result -> {
             result.changes().forEach(change -> out().println(change.detailedLine()));

@@ -46,9 +46,9 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, or else with SIGHUP, which needs no credentials. The CLI reads its API key and
-     * certificate from the edited configuration file. The edit may have removed them, or replaced them with ones that
-     * the node does not know yet. SIGHUP still makes the node load the file or report its errors.
+     * Reloads through the admin API, or else with SIGHUP, which needs no credentials. The fallback is needed because
+     * the CLI reads its API key and certificate from the edited configuration file. After the edit, these may be
+     * missing, or not yet known to the node.
      */
     private List<Change> reload() {
         try {

@@ -219,7 +219,7 @@ final class SetupCommand extends Subcommand {
         return ExitCode.DONE;
     }
 
-    /** Whether this host's services read the files. With another --etc, the files may be meant for another host. */
+    /** Whether the files are written to /etc. If --etc names another directory, they may be for another host. */
     private boolean isForThisHost() {
         return etc.toAbsolutePath().normalize().equals(Path.of("/etc"));
     }

@@ -54,7 +54,7 @@ final class TargetCommand extends NodeCommand {
                 !action.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && action.equals("remove")) {
-            requireTargets(target.replaceFirst(":any$", "")); // a malformed target must not pass as removed
+            requireTargets(target.replaceFirst(":any$", "")); // --if-needed must not hide a malformed target
         }
     }
 

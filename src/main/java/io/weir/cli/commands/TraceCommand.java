@@ -155,9 +155,9 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // With direct server return the addresses do not change, so print the chosen target instead. Skip two kinds of
-        // packet that also look unchanged: an ICMP error, which may be going to the client, and a packet that Weir has
-        // fragmented, because only its fragments are translated.
+        // With direct server return the addresses do not change, so print the chosen target instead. Two other kinds of
+        // packet also look unchanged, and are excluded. An ICMP error may be going to the client, not to the target. A
+        // packet that Weir has fragmented looks unchanged because only its fragments are translated.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.reason().equals(Optional.of("fragmented"))
