@@ -6,7 +6,7 @@
  * These records stay in the state FLOW_PER_DATAGRAM. They can always be evicted, do not count as connections, and are
  * not replicated to peers. Direct server return needs no flow record.
  *
- * The hash that selects such a record's bucket includes the target. The record ends at the UDP timeout.
+ * For these records, the flow table's hash also covers the target. A record expires after the UDP timeout.
  */
 #ifndef WEIR_OPEN_DATAGRAM_H
 #define WEIR_OPEN_DATAGRAM_H

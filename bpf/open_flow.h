@@ -114,8 +114,8 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 }
 
 /*
- * Whether the flow can still move to another target. A TCP connection that is past its handshake cannot move. Nor can
- * a flow move while the current packet is a non-first IP fragment.
+ * Whether the flow can still move to another target. Returns false for a TCP connection that is past its handshake, and
+ * for a packet that is an IP fragment other than the first.
  */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
@@ -131,8 +131,8 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
  * - The client already has a connection from the same port to the current target, through another VIP.
  * - The client has used the same port to connect straight to the current target, bypassing the VIP.
  *
- * The last case alone never causes a refusal, because the direct connection may have ended by now. If no other target
- * is usable in that case, the flow keeps its current target.
+ * If only the last case applies and no other target is usable, the flow keeps its current target. The packet is not
+ * refused, because the direct connection may have ended by now.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {

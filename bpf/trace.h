@@ -142,7 +142,7 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Stores "reason" in the trace if its packet counter has changed since the last call.
+ * Stores "reason" in the trace if the packet counter for that reason has changed since the last call.
  *
  * This is how the tracer learns the reason for a verdict: it compares all counters before and after the packet is
  * handled. Recording the reason where the packet is counted would slow down untraced packets.

@@ -160,8 +160,8 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 }
 
 /*
- * For a client's packet, finds the listener and any replicated or half-open flow. If a SYN or a datagram has a
- * listener, the search for a half-open flow is left to record_insert(), which checks for duplicates anyway.
+ * For a client's packet, finds the listener and any replicated or half-open flow. The half-open lookup is skipped for a
+ * SYN or a datagram that matches a listener, because record_insert() will find an existing flow anyway.
  */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
@@ -328,7 +328,7 @@ static __always_inline enum step confirm_flow(hook_context *context, struct scra
 
 		close_unconfirmed(context, scratch, &closing);
 		word = flow_next(word, closing.event, closing.flags);
-	} else if (is_closed_unseen(&entry->flow, word)) { /* with DSR, the client's FIN counts for both sides */
+	} else if (is_closed_unseen(&entry->flow, word)) { /* DSR hides the target's FIN, so assume it was sent */
 		word = flow_next(word, ON_FLAGS, BOTH_FINS);
 	}
 	result = confirm_by_packet(entry, word);

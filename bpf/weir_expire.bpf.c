@@ -4,9 +4,10 @@
  * table in memory order. Each run covers only a few buckets (a "slice"), because a whole scan would block a CPU for too
  * long.
  *
- * An idle flow continues with its next packet for as long as its record exists: 2 h 4 min for TCP (RFC 5382), and 2 min
+ * An idle flow can resume as long as its record exists. Records are kept for 2 h 4 min for TCP (RFC 5382), and 2 min
  * for UDP (RFC 4787). retention_of() has the exceptions. The timer also ends idle connections for :on-idle :reset. The
- * daemon sends their endpoint probes; without the daemon, both ends are reset at the connection's next packet.
+ * daemon then sends keepalive probes to both ends, so that their replies can be answered with RSTs. If the daemon is
+ * not running, both ends are reset at the connection's next packet.
  */
 #include <asm-generic/errno-base.h>
 #include <linux/pkt_cls.h>
@@ -39,8 +40,7 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
  * depends on the flow, so that a flood displaces real connections last:
  *
  * - If the client address may be forged: the table is half full.
- * - Otherwise: the table has reached its high watermark, or is half full without counting UDP and direct server return
- *   flows.
+ * - Otherwise: the table has reached its high watermark, or TCP flows in the NAT modes alone fill half of it.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -67,8 +67,8 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
  * - While the table has room: longer than the configured idle timeout, because a target may still answer (RFC 5382, RFC
  *   4787).
  * - If the table is filling up: for the idle timeout.
- * - After a client's RST: still for the idle timeout, because the RST may be forged. If the table is above its high
- *   watermark, only for the short closing timeout.
+ * - After a client's RST: for the idle timeout, because the RST may be forged. The short closing timeout applies
+ *   instead if the table is above its high watermark.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -106,9 +106,9 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether to report a failed handshake when a half-open flow times out. Nothing is reported if the target replied on an
- * unexpected interface (ANSWERED_UNPROVEN). Direct server return flows always have this flag, so it is ignored for
- * them.
+ * Whether to report a failed handshake when a half-open flow times out. Nothing is reported for a flow with
+ * ANSWERED_UNPROVEN, which means that the target replied on an unexpected interface. The flag is ignored for direct
+ * server return flows, because they always have it.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -227,8 +227,8 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe for the flow if one is due, and returns whether it asked. With "mark",
- * a flow that has been idle for a second starts a new series of probes.
+ * Asks user space to send a TCP keepalive probe for the flow if one is due, and returns whether it asked. If "mark" is
+ * true and the flow has been idle for a second, first schedules a new series of probes.
  *
  * Flows that Weir has deleted are probed too, until their endpoints answer or the retry limit is reached.
  */
@@ -288,9 +288,8 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age, so that it cannot wrap around. Another CPU may have created the flow after "now"
-		 * was read. The comparison adds a second (hz), so that such a negative age does not look like a huge
-		 * unsigned one.
+		 * Cap the flow's age, so that it cannot wrap around. The age is negative if another CPU created the
+		 * flow after "now" was read. Add a second (hz) to both sides, so that such an age does not look huge.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
 # Installs, upgrades and removes the service without interrupting traffic. The Debian maintainer scripts, the rpm scriptlets and the
-# tarball's install.sh share these functions. The build copies this file into each of them, because they also run while Weir's files are
-# not on the host.
+# tarball's install.sh share these functions. The build copies this file into each of those scripts, because the scripts also run while
+# Weir's files are not on the host.
 #
 #   before the files are written     refuse_if_installed_from_tarball, keep_running_version
 #   after the files are written      create_user_and_key, enable_service, activate_service
 #   before the files are removed     stop_and_detach, disable_service
 #   after the files are removed      clean_up_after_removal, purge
 
-# Each format sets those of the following variables that differ.
+# Defaults, which the scripts of each package format (deb, rpm, tarball) may override.
 service_command=systemctl # starts and stops the service
 retry_advice=             # how to repeat a failed upgrade
 saved_config=             # where the package manager saves a weir.edn that it replaces
 running_version=          # recorded in the copy of the previous version
 
-# A copy of the previous version. The weir command runs that copy, except while the file $trial exists.
+# A copy of the previous version. The weir command runs that copy, except while an upgrade tests the new version ($trial exists).
 previous=/usr/lib/weir-previous
 trial=/run/weir-trial
 grant=/run/systemd/system/weir.service.d/upgrade.conf
@@ -77,8 +77,8 @@ enable_service() {
 
 disable_service() { unit_is_overridden || systemctl --quiet --no-reload disable weir.service || true; }
 
-# Starts the installed version, or tries it in place of the previous version. The argument is "install" or "upgrade". Exits with 1 if the
-# previous version stays in use.
+# Starts the newly installed version. If that fails during an upgrade, rolls back to the previous version. The argument is "install" or
+# "upgrade". Exits with 1 if the previous version stays in use.
 activate_service() {
     if ! systemd_runs; then
         [ ! -d "$previous" ] || give_up "the previous version stays in use, because the new one cannot be tested without systemd: boot the host"
@@ -222,7 +222,7 @@ revoke_capability() {
     systemctl --system daemon-reload
 }
 
-# Stops the service and detaches the data path. Exits with 1 if 'weir detach' refuses, as it does while this host has the VIPs.
+# Stops the service and detaches the data path. Exits with 1 if 'weir detach' refuses, for example because this host holds the VIPs.
 stop_and_detach() {
     ! in_chroot && ! unit_is_overridden || return 0
     was_running=
@@ -248,7 +248,7 @@ detach() {
 
 clean_up_after_removal() {
     rm -rf "$previous" "$previous.tmp"
-    # Otherwise systemd-networkd would add a single node's VIPs at each boot, even after they have moved to another host.
+    # Delete the systemd-networkd files that hold a standalone node's VIPs, or each boot would add VIPs that may have moved to another host.
     unit_is_overridden || grep -ls '^Address=' /etc/systemd/network/*.network.d/weir-setup.conf | xargs rm -f
     if ! in_chroot; then
         rm -f "$grant"

@@ -79,8 +79,8 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 /*
  * Updates a half-open flow for a client's packet. Returns whether the flow can now be confirmed (become established).
  *
- * TCP: the client confirms the flow by acknowledging the target's SYN-ACK. A client's RST may be forged, so it removes
- * the flow only during the handshake, when a retransmitted SYN can open the flow again.
+ * TCP: the client confirms the flow by acknowledging the target's SYN-ACK. A client's RST removes the flow only during
+ * the handshake. If that RST was forged, the client's retransmitted SYN opens the flow again.
  *
  * UDP: the client confirms the flow by sending another datagram, either after a reply or at least a second after its
  * first datagram. A single query, or a flood of datagrams from random addresses, therefore confirms nothing.

@@ -9,7 +9,7 @@
  *
  * So Weir blocks a client's packets whenever the target's socket may be gone:
  *
- * - After an RST, until the target shows that the socket still exists by sending a packet at least a second later.
+ * - After an RST. Blocking ends if the target still sends packets a second or more after the RST.
  * - After the target's FIN, if the client sent its FIN first (LAST-ACK). Packets without data still pass.
  * - From a minute after the target's FIN (the FIN-WAIT-2 timeout) until the cookie expires. FINs without data still
  *   pass.
@@ -38,7 +38,7 @@
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /* The bits of the field flow.answered, for a flow that has a PROXY header and has completed its handshake. */
-#define GUARD_FIN_AGE 0x7f /* the flow's age in seconds at the target's FIN, plus 1; 0 if unknown */
+#define GUARD_FIN_AGE 0x7f /* 1 + the flow's age in seconds when the target sent its FIN; 0 if unknown */
 #define GUARD_FIN_TRUSTED 0x80 /* FLOW_CLOSED_BY_TARGET can be relied on; see guard_note_client_fin() */
 
 static __always_inline __u32 age_seconds(const struct flow *flow, const struct settings *settings)
@@ -50,8 +50,8 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * In this state, the target has sent a FIN, but the flow has no GUARD_* bits. (The table was full, so the flow
-	 * is still stored as half open.)
+	 * In FLOW_GUEST_CLOSING, the target has sent a FIN. The flow is still stored as half open because the table was
+	 * full, so the flow has no GUARD_* bits.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
@@ -91,9 +91,9 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 /*
  * Updates GUARD_FIN_TRUSTED for a client's FIN. Call this function before the FIN is applied to the flow.
  *
- * The bit says that the data path can tell when the target has closed its socket. The client's first FIN sets the bit
- * if the FIN's sequence number is known, or if the target has already sent its own FIN. A repeated FIN with a different
- * or unknown sequence number clears the bit, except in a SYN-proxied (spliced) flow.
+ * The bit means that the data path will notice when the target acknowledges this FIN and closes its socket.
+ * - The client's first FIN sets the bit if its sequence number is known, or if the target has already sent a FIN.
+ * - A repeated FIN clears the bit if its sequence number differs or is unknown. SYN-proxied flows keep the bit.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -137,8 +137,8 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * A nonzero value marks the probe as sent. Use 1, because may_be_closed() reads the same field as
-	 * GUARD_FIN_AGE, where a higher value would delay blocking.
+	 * Mark the probe as sent by making flow->answered nonzero. Use the lowest value, because may_be_closed() also
+	 * reads this field as an age (GUARD_FIN_AGE), and would start blocking later for a higher age.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

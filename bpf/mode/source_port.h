@@ -9,8 +9,8 @@
  * chance. Waiting for TIME-WAIT to end would limit a target to a few hundred connections per second.
  *
  * So the port index (flow/port_index.h) stores the high bits of the last sequence number for each port in TIME-WAIT.
- * Where possible, the search gives such a port to a SYN with a higher sequence number. The timestamp option is removed
- * from that SYN. Later packets need no change.
+ * Where possible, the search gives such a port to a SYN with a higher sequence number. Weir removes the timestamp
+ * option from that SYN, so that the target compares no timestamps. Later packets need no change.
  */
 #ifndef WEIR_MODE_SOURCE_PORT_H
 #define WEIR_MODE_SOURCE_PORT_H
@@ -25,11 +25,13 @@
  * Fewer than half of the ports in TIME-WAIT meet this condition.
  */
 #define PORT_TRIES 64
-#define FRESH_TRIES 8 /* after this many tries, a recently used port is accepted */
+#define FRESH_TRIES 8 /* after this many tries without an unused port, a recently used port is accepted */
 #define FLOOD_SAMPLE 16 /* a search assumes a SYN flood once it has found this many half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* tries before the next source address is used */
 #define RESERVE_TRIES 4
-/* Until a half-open flow has been idle this long, only a client that has proved its address may take its port. */
+/*
+ * A half-open flow must be idle this long before a client with an unverified address may take the flow's source port.
+ */
 #define HANDSHAKE_SECONDS 2
 
 /* The result of a port search if the client must first prove that its address is real (see flow/syn_challenge.h). */
@@ -119,8 +121,8 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
  * Whether the target's replies to the flow's source NAT port would be mistaken for client packets to a listener. Call
  * this only for a port that some listener uses.
  *
- * Single-port listeners are avoided on every address. A port range can cover most ports, so for a port that may be in a
- * range, only a listener on the flow's source NAT address counts.
+ * Normally the result is true, whatever the listener's address. But a listener with a port range could rule out most
+ * source ports that way. So if the port may be in a range, the listener must also be on the flow's source NAT address.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -206,8 +208,8 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Chooses between the cheapest port and the port of the oldest half-open flow. A cheapest port that costs at most
- * PORT_TIME_WAIT always wins. Otherwise the half-open flow loses its port in any of these cases:
+ * Chooses between the cheapest port and the port of the oldest half-open flow. The cheapest port is chosen if its cost
+ * is at most PORT_TIME_WAIT. Otherwise the half-open flow loses its port in any of these cases:
  *
  * - There is a SYN flood, so the flow is probably forged. This lets real but idle connections keep their ports.
  * - The flow has been idle for more than HANDSHAKE_SECONDS.
@@ -227,9 +229,9 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 /*
  * Frees a source port by ending the flow that holds it, unless the cost of doing so exceeds "most".
  *
- * "id" is NO_FLOW if a new connection needs the port. Otherwise it is the imported flow that needs the port (see
- * port_adopt()), and that flow is never ended. An imported flow cannot change its port, so "most" protects only
- * established flows from it.
+ * "id" is NO_FLOW if a new connection needs the port. Otherwise "id" is a flow from a peer or from before an upgrade
+ * (see port_adopt()). Such a flow cannot switch to another port, so it evicts any other holder that is not established,
+ * whatever the cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -246,9 +248,9 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's source NAT address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peers
- * do. An index into the map "sources" could name the same address, but lookups compare only flow.source and would not
- * match.
+ * Whether the flow's source NAT address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peer
+ * nodes do. flow.source could also refer to this address by an index into the map "sources". But lookups compare the
+ * value of flow.source, not the address, so they would treat the two forms as different.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {

@@ -6,7 +6,7 @@
  *
  * - sequence_offset is the target's sequence number as the client sees it, minus the target's real sequence number.
  * - The low four bits of "scales" are the target's window scale plus 1. The client was offered SPLICE_SCALE instead.
- * - The high four bits of "scales" are the client's window scale if the target does no window scaling, and otherwise 0.
+ * - The high four bits of "scales" are normally 0. If the target does no window scaling, they are the client's scale.
  *
  * Peers and later versions read these fields, so their meaning must not change.
  */

@@ -44,8 +44,9 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 }
 
 /*
- * Whether this flow need not be copied, because the new table already has the same connection, or a newer one from the
- * same client port. If the new table has an older connection from that port, ends that connection and returns false.
+ * Whether an upgrade can skip copying this flow. It can if the new table already has the same connection, or a newer
+ * one from the same client port. If the new table has an older connection from that port, this function ends the older
+ * connection and returns false.
  */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
@@ -65,8 +66,8 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * The two tables hold different connections from the same client port. Keep the newer one. If they are
-		 * equally old, keep the one in the new table, unless the one in the old table is still established.
+		 * The two tables hold different connections from the same client port. Keep the newer one. If the ages
+		 * are equal, the old table's connection wins only if it is still established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;

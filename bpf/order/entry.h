@@ -77,11 +77,12 @@ static __always_inline bool has_random_translation(const struct flow *flow)
  * from the same client port. So the report is ignored if its connection is older than the flow by more than a margin.
  * The margin is normally 0.5 s, and allows for delays in replication.
  *
- * The margin is MAX_REPORT_DELAY_SECONDS where keepalive probes may miss a close, which leaves only the peer's report:
- * - For a DSR flow taken over from a peer, whose probes reach only the client. A wrong match is harmless, because a
- *   closed DSR flow still forwards packets.
- * - For a flow with a random source port or sequence offset. In full NAT with BGP, the target's answers to probes go to
- *   the peer. A wrong match is unlikely, because the random value must match too.
+ * Two kinds of flow get the larger margin MAX_REPORT_DELAY_SECONDS. Keepalive probes may fail to detect that these
+ * flows have closed, so this node depends on the peer's report:
+ * - A DSR flow taken over from a peer. Its probes reach only the client. Applying the wrong report is harmless, because
+ *   a closed DSR flow still forwards packets.
+ * - A flow with a random source port or sequence offset. In full NAT with BGP, the target's answers to probes go to the
+ *   peer. Applying the wrong report is unlikely, because the report must contain the same random value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

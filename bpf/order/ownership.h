@@ -24,8 +24,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether the local flow may be as old as the peer's flow. A delayed report makes the peer's flow appear younger, so
- * the local flow may be older by up to MAX_REPORT_DELAY_SECONDS.
+ * Whether the local flow and the peer's flow may have started at the same time. A delayed report makes the peer's flow
+ * appear younger, so the local flow may be older by up to MAX_REPORT_DELAY_SECONDS.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -73,7 +73,7 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
  * 1. If the local flow is closing, it wins only if is_closing_here() is true. If it loses, it is left to expire.
  * 2. If the two flows are different connections, the newer connection wins.
  * 3. If peer_missed_close() is true, the local flow wins.
- * 4. If the local flow saw a packet in the last two seconds, it wins. flow.seen is too coarse to compare recent times.
+ * 4. If the local flow saw a packet in the last two seconds, it wins. (flow.seen cannot order such recent packets.)
  * 5. The flow that saw the latest packet wins.
  *
  * If give_up is set, a local flow that loses by rule 2 or 5 is ended. No event is written, because the connection
@@ -215,8 +215,8 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
  * Takes over a peer's flow as soon as its replica arrives, if this node has already picked the connection up
  * mid-stream. A node picks a connection up when the packets reach it before the replica does.
  *
- * Waiting for the next packet to trigger the takeover, as usual, is not enough: the connection may have closed already.
- * The peer would count it as open until it times out.
+ * Normally the connection's next packet triggers the takeover. But if the connection has already closed, no packet will
+ * come, and the peer would count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

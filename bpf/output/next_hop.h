@@ -137,7 +137,7 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 /*
  * Whether the rewrite changes a packet's source to an address of this host. Checks the own_addresses map first, and
  * then the routing table, because the map is not updated while the daemon is stopped. An unroutable address also counts
- * as local, because the route lookup gives the same result for both.
+ * as local, because the route lookup cannot distinguish it from a local address.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

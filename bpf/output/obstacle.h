@@ -84,7 +84,7 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply must still be untranslated when it is passed to the kernel's stack. There are three cases:
+ * Whether a target's reply must be passed to the kernel's stack without NAT. There are three cases:
  *
  * - The stack will reject the reply, and send an ICMP error to its source address. That address must still be the
  *   target's, so that the target gets the error.

@@ -224,8 +224,8 @@ struct answer_tag {
 };
 
 /*
- * Pops the outermost VLAN tag, unless the IP header already follows the Ethernet header directly. The BPF helpers that
- * resize a packet require that layout.
+ * Pops the outermost VLAN tag if the frame's data still contains a tag. The BPF helpers that resize a packet require
+ * the IP header to follow the Ethernet header directly.
  *
  * At TC, the outermost tag is in the socket buffer's metadata, and inner tags are in the frame's data. Each pop removes
  * the tag in the metadata, and moves the next tag from the frame's data to the metadata.
@@ -296,8 +296,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Sends an RST to the intended receiver of a TCP segment whose flow was deleted, for example by an operator. Sets the
- * RST flag in the segment, and injects a copy at ingress. The data path forwards that copy (see track_deleted()).
+ * Resets the receiver of a TCP segment after the segment's flow was deleted, for example by an operator. Sets the RST
+ * flag in the segment, and injects a copy at ingress. The data path forwards that copy (see track_deleted()).
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {

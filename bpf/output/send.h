@@ -114,8 +114,9 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 }
 
 /*
- * Whether the kernel may have to split this fragment's datagram again, because the next hop has a smaller MTU. The
- * kernel (conntrack) reassembles the datagram first, so it must get every fragment, even one that fits the MTU.
+ * Whether this fragment must go to the kernel's stack, because the next hop's MTU is below the incoming interface's.
+ * The kernel (conntrack) may have to reassemble the datagram and split it into smaller fragments. So the kernel needs
+ * every fragment, even one that fits the next hop's MTU.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {

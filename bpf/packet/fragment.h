@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. It does
- * so for every datagram, even one that is not load balanced. If no ports are stored for a datagram, its first fragment
- * is therefore late or has taken another path.
+ * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. The ports
+ * are stored even for datagrams that are not load balanced. So if a fragment finds no stored ports, the first fragment
+ * must be late or have taken another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H

@@ -36,7 +36,7 @@ struct vlan_header {
 
 struct ipv6_extension {
 	__u8 next;
-	__u8 length; /* in units of 8 bytes, without the first 8 */
+	__u8 length; /* in units of 8 bytes, not counting the header's first 8 bytes */
 	__u8 data[6];
 };
 
@@ -257,8 +257,8 @@ static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct
 static __always_inline bool parse_plain_ipv6(struct packet *packet, const struct ipv6hdr *ip)
 {
 	/*
-	 * Leave the loopback address ::1 to parse_any(). For speed, test only whether the first 32 bits are zero.
-	 * No real host has such an address.
+	 * Leave the loopback address ::1 to parse_any(). For speed, test only whether the first 32 bits are zero. No
+	 * other address in real use starts with 32 zero bits.
 	 */
 	if (ip->version != 6 || !ip->saddr.in6_u.u6_addr32[0] || !ip->daddr.in6_u.u6_addr32[0])
 		return false;

@@ -10,9 +10,9 @@
  * retransmits its data. Either way the client sends another packet, which is again replaced with the header.
  *
  * A busy target may drop the header. If that target uses SYN cookies and then receives a later segment, it resets the
- * connection. So until the header is acknowledged, the client's first segment is forwarded only if it fits into one
- * packet with a copy of the header. All other data is queued (see output/fragment_queue.h), because dropping it would
- * cost the client a retransmission timeout.
+ * connection. So the client's data is queued until the header is acknowledged (see output/fragment_queue.h). Dropping
+ * the data would cost the client a retransmission timeout. The client's first segment need not wait if it fits into one
+ * packet together with a copy of the header.
  *
  * The target trusts the header, so a client must never be able to send its own bytes in the header's place. Therefore
  * only RSTs and empty SYNs are forwarded before the header. For the same reason, a listener with the PROXY protocol
@@ -72,9 +72,9 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 }
 
 /*
- * Replaces a client's packet with the PROXY header, unless the header was sent very recently. If the packet's data fits
- * behind the header, both are sent together, however recent the last header was. Other data is queued, so that the
- * client does not have to retransmit it. has_data is true if the packet has data or a FIN.
+ * Replaces a client's packet with the PROXY header. If the packet's data fits behind the header, both are sent
+ * together. Otherwise the header is sent alone, at most HEADERS_A_SECOND times per second, and the data is queued so
+ * that the client need not retransmit it. has_data is true if the packet has data or a FIN.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -180,8 +180,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * The target sends a SYN-ACK only if it has no earlier connection with these addresses and ports. That
-		 * is true even if the SYN-ACK answers another SYN, so this call comes before the check below.
+		 * Any SYN-ACK proves that the target has no earlier connection with these addresses and ports. So end
+		 * the earlier flows even if the SYN-ACK does not answer this flow's SYN.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))

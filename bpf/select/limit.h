@@ -36,7 +36,7 @@ enum limit_action {
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
-		/* Read the clock last. With a stale clock, another CPU's update could look like a rate change. */
+		/* Read *full_at before the clock, or another CPU's update could be mistaken for a rate change. */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/* A refill time above "capacity" means that the rate was changed. In that case, reset the bucket. */

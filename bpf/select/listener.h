@@ -109,8 +109,8 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 /*
  * Whether a packet is addressed to this host, that is, to an address in the map own_addresses.
  *
- * A packet on lo counts without a lookup, because a local client may use a new VIP before user space has added it to
- * the map. This shortcut has two limits:
+ * For a packet on the loopback interface (lo), the result is true without a lookup, because a local client may use a
+ * new VIP before user space has added it to the map. This shortcut has two limits:
  * - The listener must have :local-clients. Other listeners must not take traffic from local servers whose addresses are
  *   merely routed to lo.
  * - The destination must not be a loopback address, because a target may be listening there.

@@ -25,8 +25,8 @@
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * A linear search of a group stops after this many targets. This is also the most that a configuration may list in one
- * group. A group can exceed it only through DNS names that resolve to many addresses.
+ * A linear search of a group stops after this many targets. A configuration may not list more targets in one group, so
+ * a group is larger only if its DNS names resolve to many addresses.
  */
 #define MEMBERS_SEARCHED 1024
 /*

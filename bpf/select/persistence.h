@@ -110,7 +110,7 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 }
 
 /*
- * Prepares to retry a connection on another target. The search starts at a lookup table slot that depends only on the
+ * Prepares to retry a connection on another target. The search starts at a Maglev slot that depends only on the
  * client's address. So all of a client's parallel connections retry on the same target, even before one of them has
  * updated the persistence entry.
  */

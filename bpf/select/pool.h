@@ -120,8 +120,9 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
  * (*turn) selects the slot instead. Round robin uses the counter directly, and the other algorithms hash it first.
  * Fragments use the IP identification instead of the counter, so that all fragments of a datagram reach one target.
  *
- * A random number cannot replace the counter. Some targets can only be reached through the slow path or TC, which run
- * the selection again. A second random choice would usually differ, and those targets would get too little traffic.
+ * A random number cannot replace the counter. For some targets, the fast path must pass the datagram to the slow path
+ * or TC, which select a target again. A second random choice would usually pick a different target, so the first target
+ * would get too little traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)

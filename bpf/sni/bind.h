@@ -96,8 +96,8 @@ static __always_inline struct hello *current_hello(const struct hello_scratch *b
 }
 
 /*
- * Returns how long a client may take to send the server name, in jiffies from the end of the TCP handshake. This longer
- * limit applies once the client has begun to send its ClientHello. Before that, hello->timeout applies.
+ * Returns how long a client may take to send the server name, in jiffies from the end of the TCP handshake. This limit
+ * applies once the client has begun to send its ClientHello. Until then, the shorter hello->timeout applies.
  */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {

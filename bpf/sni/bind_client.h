@@ -175,9 +175,9 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * Offset 0: the segment has a valid SYN cookie, and opens a new connection. The exception is when an SNI-routed
-	 * flow already exists and no new SYN has arrived for it (FLOW_REOPENING is not set). In that case, the cookie
-	 * may be the one that opened the existing flow, so the segment is left to that flow.
+	 * Offset 0 means that the segment has a valid SYN cookie, so it normally opens a new connection. But if an
+	 * SNI-routed flow already exists, the cookie may be that flow's. In that case, a new SYN (FLOW_REOPENING) is
+	 * also required.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
@@ -265,7 +265,7 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	remove_previous_records(hello, &scratch->entry);
 	/*
 	 * Start the timer unless it is running. The timer is a copy of this packet that loops through a veth pair (see
-	 * tick.h). Skip packets with IP options, because tick.h cannot rewrite such a copy into TCP segments.
+	 * tick.h). The timer code rewrites that copy into TCP segments, which works only if it has no IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

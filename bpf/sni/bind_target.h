@@ -39,8 +39,9 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 }
 
 /*
- * Whether this host must send the target bytes that the client will not retransmit. These are client data that this
- * host has already acknowledged, or a PROXY header. The flow stays half open until the target acknowledges them.
+ * Whether this host must deliver some bytes to the target itself, because the client will not retransmit them. That
+ * applies to a PROXY header, and to client data that this host has already acknowledged. The flow stays half open until
+ * the target acknowledges those bytes.
  */
 static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
@@ -183,7 +184,7 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
 	 * The client may have been offered too large an MSS if the learned MSS has dropped since the client's
-	 * handshake. The time of the handshake is not stored, so the sum of the timeouts serves as its maximum age.
+	 * handshake. The time of the handshake is not stored, so assume the earliest time that the timeouts allow.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -60,8 +60,8 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 /*
  * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes.
  *
- * If the ClientHello is too short for the field, returns HELLO_UNREADABLE. The exception is a ClientHello that simply
- * has no extensions, or no further ones: it is valid, and the result is HELLO_NO_NAME.
+ * If the ClientHello is too short for the field, returns HELLO_UNREADABLE. But a ClientHello may validly end where an
+ * extension could begin. In that case, returns HELLO_NO_NAME.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {

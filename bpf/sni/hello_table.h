@@ -138,10 +138,12 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that marks an evicted connection for a reset. The slot holds the connection's SYN cookie, or 0.
+ * Returns the slot that records whether an evicted connection must be reset. The slot holds the connection's SYN cookie
+ * if so, and otherwise 0.
  *
  * An eviction may discard bytes that this host has already acknowledged. The client will not resend them, so its
- * connection would hang. Only such a connection is marked, and its next segment is answered with an RST.
+ * connection would hang. So the next segment of such a connection is answered with an RST. Other evicted connections
+ * are not reset.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Chooses the TCP options of the SYN-ACK that SNI routing sends to a client before the target is known. Weir can
- * translate window scales later, but not a different MSS or missing SACK support. So each proxy learns these two from
- * its targets' SYN-ACKs, and remembers them for one day. It offers clients at most the learned MSS, and no SACK if a
- * target declined it.
+ * translate window scales later, but not a different MSS or missing SACK support. So each proxy learns the MSS and SACK
+ * support from its targets' SYN-ACKs, and remembers both for one day. It offers clients at most the learned MSS, and
+ * offers SACK only if no target has declined SACK.
  *
  * If only the client used SACK, it would ignore the target's duplicate ACKs, which lack SACK blocks. Every loss would
- * then cost a retransmission timeout. Even Linux targets decline SACK: when they answer a SYN without timestamps with a
- * SYN cookie.
+ * then cost a retransmission timeout. Even a Linux target declines SACK if it is using SYN cookies and the SYN has no
+ * timestamp option.
  */
 #ifndef WEIR_SNI_OFFER_H
 #define WEIR_SNI_OFFER_H
@@ -37,9 +37,9 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Learns the MSS from a target's SYN-ACK. Returns false and ignores the value unless it is below both the Ethernet
- * default and the client's MSS. Some targets merely echo the client's MSS, and one client must not be able to lower the
- * MSS for all others.
+ * Learns the MSS from a target's SYN-ACK. Returns whether the value counts: it must be below both the Ethernet default
+ * and the client's MSS. Some targets merely echo the client's MSS, so without the second condition one client could
+ * lower the MSS for all other clients.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)

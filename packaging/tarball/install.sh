@@ -43,7 +43,7 @@ check_requirements() {
     [ -z "$missing" ] || die "this host lacks$missing: install the packages that provide them, then run install.sh again"
 }
 
-# Copies each file next to its destination, so that a full disk or an incomplete tarball changes nothing.
+# Copies each file to DESTINATION.weir-new first, so that a full disk or an incomplete tarball leaves the installed files unchanged.
 stage_files() {
     while read -r file; do
         mkdir -p "${file%/*}" &&
@@ -54,7 +54,7 @@ stage_files() {
 
 discard_staged_files() { sed 's/$/.weir-new/' "$unpacked$tarball_files" | delete_files; }
 
-# Renaming leaves the old files intact for the running process, and for the hard links in the copy of the previous version.
+# Renames the staged files into place. Overwriting would corrupt the running process's files and the previous version's hard-linked copy.
 replace_files() {
     [ ! -e "$tarball_files" ] || grep -vxFf "$unpacked$tarball_files" "$tarball_files" | delete_files
     while read -r file; do
@@ -66,7 +66,7 @@ replace_files() {
     sync --file-system /usr/lib/weir
 }
 
-# Deletes the files that standard input lists, and those of Weir's own directories that become empty.
+# Deletes the files listed on standard input. Also deletes Weir's own directories if they become empty.
 delete_files() {
     while read -r file; do
         rm -f "$file"

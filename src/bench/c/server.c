@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 /*
- * Opens a listening socket and adds it to the epoll set. The event loop recognizes a listening socket by the is_server
- * field of its struct talk, which is true only for accepted connections.
+ * Opens a listening socket and adds it to the epoll set. Its struct talk gets is_server = false, which is how the event
+ * loop distinguishes listening sockets from accepted connections.
  */
 static void listen_on(const char *port, int poll)
 {

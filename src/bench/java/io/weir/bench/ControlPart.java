@@ -56,7 +56,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // The results for size N are stored under the key 10 * N, to check later how much slower size 10 * N is.
+        // Maps each size to the results for a tenth of that size, to check how fast the time grows with the size.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
  * machine varies within seconds, which would hide small differences between separate runs. So one process measures both
  * builds, and alternates between them every few milliseconds.
  *
- * <p>The time also depends on where the kernel happens to place a node's programs and maps, by up to 15 %. So the
- * nodes are started several times, and each start counts as one sample.
+ * <p>The time also varies by up to 15 % with where in memory the kernel places a node's programs and maps. So the nodes
+ * are started several times, and each start counts as one sample.
  */
 record DataPaths(Checkout own, Checkout other) implements Part {
 

@@ -128,9 +128,9 @@ final class DrivenNode implements AutoCloseable {
     /**
      * Completes the handshakes of {@code flows} connections, numbered from 0.
      *
-     * <p>The driver writes a client address and port into every frame, at offsets that the frame specifies. That would
-     * corrupt the returned reply, because the driver does not know the port after NAT. So the reply's offsets point
-     * into its source MAC address, which nothing reads.
+     * <p>The driver overwrites the client address and port in every frame, at offsets that the frame specifies. The
+     * returned reply must keep its port, which NAT may have changed. So the reply's offsets point into its source MAC
+     * address instead, which nothing reads.
      *
      * @return a reply from the target on the last connection
      */
