@@ -10,6 +10,9 @@
  * So only the master with the most recent announcement answers. If that is the other master, this host drops the
  * request. If the same neighbour asks again, this host assumes that the other master has failed, and answers all
  * requests until that master's next announcement.
+ *
+ * A host does not learn that the other master has released an address. After a brief takeover, a neighbour may
+ * therefore have to repeat its request. A peer with an older Weir version always answers.
  */
 #ifndef WEIR_TWO_MASTERS_H
 #define WEIR_TWO_MASTERS_H

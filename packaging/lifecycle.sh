@@ -43,7 +43,7 @@ refuse_if_installed_from_tarball() {
 }
 
 # Keeps a copy of the running version, which stays in use until activate_service has started the new version. An existing copy is not
-# replaced, because it is the last version that ran.
+# replaced, because it is the last version that ran. The systemd unit and weir-ready are not copied, so the new ones are used in any case.
 keep_running_version() {
     [ ! -e "$previous" ] && systemd_runs && systemctl --quiet is-active weir.service || return 0
     copy=$previous.tmp

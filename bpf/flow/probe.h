@@ -8,6 +8,9 @@
  * an empty segment to both endpoints, because a BPF timer cannot send packets. An endpoint without a socket answers
  * with an RST, which closes the flow like any other RST.
  *
+ * In direct server return, only the client is probed. If the client's firewall drops the probes, a closed flow counts
+ * as open until its idle timeout.
+ *
  * Flows that an operator has deleted are probed too; see deleted.h. The probes in mode/proxy_guard.h are unrelated.
  */
 #ifndef WEIR_FLOW_PROBE_H

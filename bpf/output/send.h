@@ -56,6 +56,9 @@ __noinline int send_link_local(struct rewrite *rewrite)
  * Sends a packet to a neighbour whose MAC address the kernel must resolve. The next hop is passed to the kernel
  * explicitly. Without it, the kernel would route the packet as if it were locally generated, and might apply different
  * routing rules.
+ *
+ * After a failover, the first replies to on-link clients take this path. The kernel queues up to unres_qlen_bytes of
+ * them while it resolves the address. It drops the rest, and TCP retransmits them.
  */
 __noinline int send_to_neighbour(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

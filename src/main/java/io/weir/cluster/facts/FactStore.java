@@ -21,6 +21,9 @@ import java.util.function.Predicate;
  *
  * <p>A fact starts to age when no node is known to have the target configured. At the age {@link #staleMs}, nodes stop
  * sending the fact. They delete it only at twice that age, so that no peer is still sending it by then.
+ *
+ * <p>The stale age is six push-pull intervals, so a target that returns within twelve intervals is still drained or
+ * unhealthy.
  */
 final class FactStore {
 

@@ -18,6 +18,9 @@ import java.util.stream.Collectors;
  * Decides which targets this node checks, and which of its peers' health reports it trusts. A peer's "unhealthy" report
  * is trusted only while the peer is alive and still checks the target. Otherwise the report would never be withdrawn. A
  * node that finds the target healthy may replace an untrusted report. An operator's reports are always trusted.
+ *
+ * <p>Older Weir versions follow the latest check result of any node, and also share circuits that failed checks have
+ * opened.
  */
 final class HealthTrust {
 

@@ -5,7 +5,12 @@ import io.weir.policy.SharedFact.Kind;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** The kinds of target state (health, circuits, drains) that this node shares with its peers. */
+/**
+ * The kinds of target state (health, circuits, drains) that this node shares with its peers.
+ *
+ * <p>A reload can turn a kind off. The node then keeps only the state that began on it, and its peers no longer use its
+ * check results or wait for its connections in a drain.
+ */
 final class SharedKinds {
 
     private Set<Kind> kinds;

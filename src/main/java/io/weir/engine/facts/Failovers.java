@@ -28,6 +28,8 @@ import java.util.stream.Stream;
  * Implements {@code :failback false}: once a backup has replaced a failed target, this class drains the failed target.
  * Drains are saved and shared with peers, so the target stays out of service across restarts and on all nodes. The
  * drain ends when the operator cancels it, or when no backup can replace the target any longer.
+ *
+ * <p>A peer with an older Weir version sees such a target as an ordinary drained target.
  */
 public final class Failovers {
     private final State state;

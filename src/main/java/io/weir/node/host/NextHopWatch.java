@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the MAC addresses of all next hops resolved: on-link targets, and the gateways to targets and clients. Reads
  * the routes at the start, after changes, and every 15 seconds.
+ *
+ * <p>A changed MAC address is noticed within half a minute, or within a minute while only the kernel refreshes the
+ * entries. Before Linux 5.16, the entries are refreshed only while this process runs.
  */
 public final class NextHopWatch implements AutoCloseable {
 

@@ -11,6 +11,9 @@ import org.slf4j.LoggerFactory;
  * Keeps a starting node from taking a VIP until it has received its peers' state. The wait also ends if the peers stop
  * sending connections, but never while the node is excluded from the cluster. The node waits only once, even if more
  * peers join later.
+ *
+ * <p>Older Weir versions do not report that they are still sending connections, so with such a peer the wait can end
+ * too early.
  */
 public final class InitialSync {
 

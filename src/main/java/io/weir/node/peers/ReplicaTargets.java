@@ -22,6 +22,10 @@ import java.util.stream.Collectors;
  * its target has an index, but a peer may have targets that this node has not discovered yet, or no longer has. A UDP
  * flow needs no index, because it gets another target.
  *
+ * <p>A TCP connection hangs after a failover if its target gets no index. That happens if this node lacks the proxy, if
+ * the proxy resets connections to removed targets, if the target is a loopback or link-local address, or if this node
+ * already has 15,359 targets. Such a connection does not count as unprotected, but {@code weir standby} detects it.
+ *
  * @param replicated returns those of the given targets that a replica uses
  */
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> replicated) {
