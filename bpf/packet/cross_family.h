@@ -2,6 +2,9 @@
 /*
  * Translates a TCP or UDP packet between IPv4 and IPv6 (RFC 7915). output/cross_family_icmp.h translates ICMP errors.
  *
+ * XDP translates ordinary packets on its fast path. Packets with IP options, fragments and UDP datagrams without a
+ * checksum are left to TC.
+ *
  * The MSS option needs no change. Each endpoint announces an MSS that allows for its own IP header size. Both endpoints
  * then use the smaller of the two MSS values.
  */

@@ -270,7 +270,10 @@ final class HaproxySection {
                 matchKeys.files);
     }
 
-    /** Sets the proxy's idle timeout to the longest timeout of its backends, because Weir has only one per proxy. */
+    /**
+     * Sets the proxy's idle timeout to the longest timeout of its backends, because Weir has only one per proxy. If a
+     * backend has no timeout, the proxy does not reset idle connections.
+     */
     private void putIdleTimeout(List<HaproxySection> parts) {
         long[] times = parts.stream()
                 .filter(part -> !part.section.keyword().equals("frontend"))

@@ -25,7 +25,10 @@ public final class PinDirectory {
 
     private static final String LINKS = "links";
 
-    /** The name of an empty directory that exists among the pinned BPF links while TC filters are attached. */
+    /**
+     * The name of an empty directory that exists among the pinned BPF links while TC filters are attached. Kernels
+     * without TCX attach TC programs as filters, which have no link that could be pinned.
+     */
     private static final String FILTERS = "tc-filters@clsact";
 
     private final Path root;
