@@ -123,7 +123,7 @@
 	X(REPLY_BY_STACK, 42, PASSED, HARMLESS, "Replies with IP options, VLAN tags or no direct path. The kernel forwards them, which is slower.") \
 	/* XDP redirected the packet to a NIC that refused it, see weir_lost.bpf.c. */ \
 	X(REDIRECT_LOST, 43, DROPPED_ELSEWHERE, WARN, "A NIC did not accept frames: its queue is full, or it refuses them. Check its ring sizes.") \
-	/* The client was sent an RST or ICMP error. The cause was NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT. */ \
+	/* The client got an RST or ICMP error because of NO_TARGET, NO_TARGET_OF_FAMILY, TARGET_FULL or OWN_CLIENT. */ \
 	X(REJECTED, 44, DROPPED_ELSEWHERE, BAD, "No target is available, so the clients were refused: see the reasons in the table of targets.") \
 	/* A fragment overtook its datagram's first fragment, and was queued until the first fragment arrived. */ \
 	X(FRAGMENT_EARLY, 45, FORWARDED, HARMLESS, "Fragments that arrived before their first fragment and were held: the network reorders packets.") \
@@ -168,7 +168,7 @@
 	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
 	/* An :allow or :deny list refuses the client. */ \
 	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \
-	/* Every eligible target has reached its :max-connections. */ \
+	/* Every eligible target, or the one that persistence has stored for the client, is at its :max-connections. */ \
 	X(TARGET_FULL, 62, DROPPED, WARN, "New connections found no target below its :max-connections: raise it, or add a target.") \
 	/* A target refused a SYN. The connection can be retried on another target. */ \
 	X(SYN_REFUSED, 63, DROPPED, WARN, "Targets refused new connections, which then went to others: see which target is down.") \

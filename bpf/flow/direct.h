@@ -17,7 +17,8 @@
  *
  * Weir misses a direct connection if the client's packets bypass this host, or if the connection has been idle since
  * before Weir started. A connection to the VIP from the same port can then reset it. The map keeps only the most
- * recently used direct connections. Only TCP is tracked: UDP replies cannot be told apart.
+ * recently used direct connections. Only TCP is tracked: UDP replies cannot be told apart. An operator avoids these
+ * conflicts by giving the client two source ports or, for TCP, by routing both connections through Weir.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H

@@ -7,6 +7,7 @@
 # shellcheck disable=SC2034 # used by the other launcher scripts
 RUNTIME_PACKAGES=(libbpf1 ip=iproute2 nsenter=util-linux)
 BUILD_PACKAGES=(mvn=maven clang libbpf-dev linux-libc-dev flock=util-linux)
+# These take about 1 GB.
 TEST_PACKAGES=(
     nginx=nginx-light haproxy=haproxy wrk=wrk iperf3=iperf3 socat=socat nc=netcat-openbsd tcpdump=tcpdump
     ethtool=ethtool nft=nftables curl=curl bpftool=bpftool pgrep=procps ping=iputils-ping iputils-arping tc=iproute2 dnsmasq=dnsmasq-base promtool=prometheus

@@ -14,7 +14,8 @@ import java.util.stream.DoubleStream;
 
 /**
  * Measures the memory use of a node's process that has a full flow table. The node runs health checks, and serves
- * Prometheus scrapes and admin API requests.
+ * Prometheus scrapes and admin API requests. Under this load, the process was measured at 203 MB. For comparison, the
+ * part {@code targets} measured 145 MB with 100 checked targets, and 190 MB with 1,600.
  */
 final class Memory implements Part {
 

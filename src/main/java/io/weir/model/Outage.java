@@ -12,7 +12,7 @@ import java.util.Locale;
  */
 public record Outage(Kind kind, String subject, String text, boolean unready) {
 
-    /** The kinds of problem. Each has a rule in the packaged Prometheus alerts and a row in the manual. */
+    /** The kinds of problem. Each has a rule in the packaged Prometheus alerts and an entry in the manual. */
     public enum Kind {
         VIP_MISSING(true, 3),
         FORWARDING_OFF(true, 2),

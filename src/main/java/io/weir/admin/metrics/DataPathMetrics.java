@@ -27,6 +27,7 @@ final class DataPathMetrics {
     void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily verdicts = page.counter(
                 "lb_verdicts_total", "Packets not forwarded normally, by verdict and reason.", "verdict", "reason");
+        // Every reason is published from the start, even with a count of 0.
         counts.verdicts().forEach(of -> verdicts.add(of.packets(), of.verdict(), of.reason()));
         MetricFamily entries = page.gauge("lb_table_entries", "Entries in a data path table.", "table");
         MetricFamily capacity = page.gauge("lb_table_capacity", "Capacity of a data path table.", "table");
@@ -71,7 +72,10 @@ final class DataPathMetrics {
         });
     }
 
-    /** Adds the source NAT port usage. It is reported per target, because each target has its own pool of ports. */
+    /**
+     * Adds the source NAT port usage. It is reported per target, because each target has its own pool of ports. The
+     * ports of {@code :per-datagram} traffic are not counted.
+     */
     private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily used = page.gauge(
                 "lb_source_ports_used",

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * A target of one proxy.
  *
  * @param index the target's index in the data path; 0 while it has none
- * @param labels the values of {@link #LABELS}
+ * @param labels the values of {@link #LABELS}. For a link-local target, {@code target_ip} includes the interface
  */
 record MetricTarget(ProxyStatus status, int index, List<String> labels) {
 

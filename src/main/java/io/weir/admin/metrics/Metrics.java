@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** All metrics of a node. They are read again for each request. */
+/** All metrics of a node. They are read again for each request. No metric contains a client's address. */
 public final class Metrics {
 
     public enum Format {

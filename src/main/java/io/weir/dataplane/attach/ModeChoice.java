@@ -20,6 +20,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Chooses how to attach the data path to an interface. A physical NIC gets native XDP, which is the fastest. Other
  * interfaces get TC, which sees the same packets as generic XDP but has more metadata.
+ *
+ * <p>An explicit {@code :native} also works on a veth, but fails on a VLAN, a bridge or a macvlan. A listener may name
+ * a bridge's port instead of the bridge.
  */
 public final class ModeChoice {
 

@@ -288,6 +288,7 @@ public final class Counters implements DataPathCounts {
     /**
      * Reads the flow table's usage for the metric {@code lb_table_entries}. That metric counts an established flow as
      * two entries. The number of half-open flows is a few seconds old, because it comes from the last expiry scan.
+     * Idle and deleted connections count too. Each handshake and each {@code :per-datagram} flow is one half-open flow.
      */
     @Override
     public Map<String, Table> tables() {

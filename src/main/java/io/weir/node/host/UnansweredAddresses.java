@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Finds VIPs that no host holds, by ARP or neighbour discovery. This works without knowing the VRRP master. */
+/**
+ * Finds VIPs that no host holds, by ARP or neighbour discovery. This works without knowing the VRRP master. A VIP is
+ * found within a minute after the last host has lost it.
+ */
 public final class UnansweredAddresses {
 
     private UnansweredAddresses() {}
