@@ -2,7 +2,8 @@
 /*
  * Copies packets for "weir trace", before and after the data path has handled them. While tracing is off, this code
  * costs one comparison per packet. The daemon keeps extending settings.trace_until while someone reads the trace, so
- * tracing stops by itself if the daemon dies.
+ * tracing stops by itself if the daemon dies. Only the packets of listeners and their connections are traced, and each
+ * fragment of a datagram is traced separately.
  */
 #ifndef WEIR_TRACE_H
 #define WEIR_TRACE_H

@@ -6,7 +6,8 @@
  *
  * Targets may still open their own connections through this host. For TCP, only SYNs from clients are dropped. That
  * rule needs no state, so the targets' connections survive a failover. For other protocols, a target's outgoing packet
- * opens a pinhole: a temporary rule that lets the replies in.
+ * opens a pinhole: a temporary rule that lets the replies in for two minutes. Pinholes are not replicated, so after a
+ * failover the target must send again. A removed target stays protected until its last connection has expired.
  */
 #ifndef WEIR_OUTPUT_GUARD_H
 #define WEIR_OUTPUT_GUARD_H

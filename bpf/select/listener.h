@@ -115,6 +115,9 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
  *   merely routed to lo.
  * - The destination must not be a loopback address, because a target may be listening there.
  *
+ * A listener with :local-clients therefore takes its port on every other address that is routed to lo. To avoid that,
+ * an operator can list "lo" in :interfaces instead of setting :local-clients, which needs :xdp-mode :auto or :tc.
+ *
  * This function is not inlined, so that its lookup key does not use the caller's stack space.
  */
 __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)

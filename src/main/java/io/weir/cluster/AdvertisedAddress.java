@@ -37,7 +37,8 @@ public final class AdvertisedAddress {
     }
 
     /**
-     * Resolves {@code :bind-address :auto} to an address of this host.
+     * Resolves {@code :bind-address :auto} to the seed address that belongs to this host. If there is none, uses the
+     * source address of the route to the first seed that has a route.
      *
      * @throws IllegalStateException if the host has no suitable address
      */

@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
 /**
  * Maps a domain name as browsers do before they encode it (UTS #46, nontransitional). {@link java.net.IDN} implements
  * the rules of 2003, which turn faß.de into the different domain fass.de. ICU implements the current rules, but would
- * double the size of Weir's dependencies.
+ * double the size of Weir's dependencies. A client that follows the rules of 2003 sends fass.de, so it needs an SNI
+ * route of its own.
  */
 final class Idna {
 

@@ -6,7 +6,8 @@ import io.weir.model.Plural;
 import java.util.OptionalLong;
 
 /**
- * The circuit breaker state of a proxy's target. An open circuit excludes a target whose connections fail.
+ * The circuit breaker state of a proxy's target. An open circuit excludes a target whose connections fail. Each proxy
+ * counts only its own errors. A target without a port has one circuit for all ports of its proxy.
  *
  * <pre>
  * from        Counted                                           ForceOpen   ForceClose  Reset

@@ -63,7 +63,7 @@ public sealed interface FlowEvent {
      * out after the last packet.
      *
      * @param duration the time from establishment to the last packet, with the precision of the kernel's clock (1 to 10
-     *     ms)
+     *     ms). If the connection ended without a FIN or RST, the precision is one second
      * @param totals the traffic in each direction; zero unless statistics are enabled
      */
     record Closed(Instant time, Connection connection, Duration duration, Flow.Totals totals, Ending ending)

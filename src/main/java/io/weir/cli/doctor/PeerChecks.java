@@ -16,7 +16,10 @@ import io.weir.model.IpAddress.Family;
 import io.weir.node.host.Finding;
 import java.util.List;
 
-/** Checks that the nodes of a cluster reach each other and have the same keys. */
+/**
+ * Checks that the nodes of a cluster reach each other and have the same keys. The check completes a whole handshake, so
+ * a peer counts it as a refused connection only if that peer would also refuse this node.
+ */
 public final class PeerChecks {
 
     private final Cluster cluster;

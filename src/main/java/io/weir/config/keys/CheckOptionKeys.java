@@ -76,10 +76,10 @@ final class CheckOptionKeys {
                         .maybe(HEADERS, "none", all -> CommonKinds.some(all.headers()))
                         .orElse(base.headers()),
                 keys.key("query", "name that the DNS server must resolve")
-                        .maybe(QUERY, "any answer passes", CheckOptions::query)
+                        .maybe(QUERY, "none", CheckOptions::query)
                         .or(base::query),
                 keys.key("user", "MySQL or PostgreSQL user that logs in without a password")
-                        .maybe(USER, "no login is needed", CheckOptions::user)
+                        .maybe(USER, "none", CheckOptions::user)
                         .or(base::user),
                 keys.key("role", "required database role")
                         .maybe(Kind.oneOf(Role.class), "any", CheckOptions::role)

@@ -86,7 +86,7 @@ public final class ClusterKeys {
                         .optional(Kind.millis(50, 10_000), Gossip::interval),
                 keys.key("gossip-fanout", "number of peers per gossip round")
                         .optional(Kind.whole("peers are", 1, 10), Gossip::fanout),
-                keys.key("push-pull-interval-ms", "time between full state exchanges")
+                keys.key("push-pull-interval-ms", "time between full exchanges of target states")
                         .optional(Kind.millis(1000, 60_000), Gossip::pushPull));
     }
 
@@ -94,9 +94,7 @@ public final class ClusterKeys {
         Detection read = new Detection(
                 keys.key("ping-interval-ms", "time between pings; peers are pinged in turn")
                         .optional(Kind.millis(100, 30_000), Detection::pingInterval),
-                keys.key(
-                                "ping-timeout-ms",
-                                "ping timeout, at most the interval; an equal value disables indirect pings")
+                keys.key("ping-timeout-ms", "ping timeout, at most `:ping-interval-ms`")
                         .optional(Kind.millis(50, 10_000), Detection::pingTimeout),
                 keys.key("ping-req-count", "number of peers asked to ping an unresponsive node")
                         .optional(Kind.whole("peers are", 1, 10), Detection::indirectPings),
@@ -117,7 +115,7 @@ public final class ClusterKeys {
                 health,
                 keys.key("sync-circuit-breaker", "share circuit breaker states")
                         .optional(Kind.flag(), Sync::circuitBreaker),
-                keys.key("sync-drain", "share drains").optional(Kind.flag(), Sync::drain),
+                keys.key("sync-drain", "share target drains with peers").optional(Kind.flag(), Sync::drain),
                 keys.restart(Restart.YES)
                         .key("sync-conntrack", "replicate connections")
                         .optional(Kind.flag(), Sync::conntrack),

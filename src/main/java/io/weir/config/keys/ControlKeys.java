@@ -115,17 +115,17 @@ public final class ControlKeys {
         Kind<Integer> requests = Kind.whole("requests here are", 1, 1_000_000);
         return Optional.of(new CircuitBreaker(
                 keys.key("enabled", "enable the circuit breaker").optional(Kind.flag(), CircuitBreaker::enabled),
-                keys.key("error-threshold", "minimum number of errors in the window to open the circuit")
+                keys.key("error-threshold", "errors needed within `:window-size-ms` to open the circuit")
                         .optional(errors, CircuitBreaker::errorThreshold),
                 keys.key("error-rate-threshold", "minimum error rate to open the circuit")
                         .optional(errorRate(), CircuitBreaker::errorRateThreshold),
-                keys.key("half-open-requests", "trial connections allowed while the circuit is half-open")
+                keys.key("half-open-requests", "number of trial connections after `:reset-timeout-ms`")
                         .optional(requests, CircuitBreaker::halfOpenRequests),
-                keys.key("reset-timeout-ms", "time until an open circuit becomes half-open")
+                keys.key("reset-timeout-ms", "time until an open circuit allows trial connections")
                         .optional(Kind.millis(100, 3_600_000), CircuitBreaker::resetTimeout),
-                keys.key("min-requests", "minimum number of connections in the window to evaluate the error rate")
+                keys.key("min-requests", "connections needed within `:window-size-ms` before the error rate counts")
                         .optional(requests, CircuitBreaker::minRequests),
-                keys.key("window-size-ms", "length of the window in which errors are counted")
+                keys.key("window-size-ms", "period over which errors are counted")
                         .optional(Kind.millis(1000, 3_600_000), CircuitBreaker::window)));
     }
 

@@ -56,8 +56,9 @@ public final class HealthCheckKeys {
                 keys.key("verify-tls", "verify the target's certificate")
                         .optional(Kind.flag(), HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
+        // The header has the proxy's version, or version 1 if the proxy sets no :proxy-protocol.
         check = check.withProxyProtocol(
-                keys.key("proxy-protocol", "send a PROXY header, in the proxy's version or else version 1")
+                keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                         .maybe(
                                 Kind.flag(),
                                 "from PROXY, but `false` when checking a different `:port`",

@@ -54,7 +54,8 @@ public final class ListenKeys {
 
     /**
      * The maximum number of listeners, for single ports and port ranges combined. The count is checked before any
-     * listener is created, because a small file can describe millions of interface and port combinations.
+     * listener is created, because a small file can describe millions of interface and port combinations. The data
+     * path stores a port range as up to 30 aligned blocks, and each block counts toward its limit for ranges.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 
@@ -71,7 +72,7 @@ public final class ListenKeys {
         Optional<List<String>> interfaces = keys.key("interfaces", "interfaces that receive client traffic")
                 .maybe(
                         AT_LEAST_ONE,
-                        "interfaces in the VIP's subnet. If there are none, all interfaces with an IP address",
+                        "interfaces in the VIP's subnet, or else all interfaces with an IP address",
                         listen -> CommonKinds.some(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);
@@ -102,7 +103,7 @@ public final class ListenKeys {
                         "address", "virtual IP address (VIP), or `:local` for every address of this host")
                 .maybe(
                         ADDRESS,
-                        "`:local`. With `:interfaces`, the default matches any destination, even transit traffic",
+                        "`:local`, or any destination address if `:interfaces` is set",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
         Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(

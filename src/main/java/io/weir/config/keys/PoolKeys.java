@@ -77,7 +77,7 @@ public final class PoolKeys {
                 ProxyOption.USE_BACKUPS);
         keys.optional(
                 "failback",
-                "return to a recovered primary target automatically; `false` waits for `weir undrain`",
+                "return to a recovered primary target without waiting for `weir undrain`",
                 Kind.flag(),
                 ProxyOption.FAILBACK);
         keys.optional(

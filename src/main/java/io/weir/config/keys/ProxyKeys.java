@@ -154,7 +154,7 @@ public final class ProxyKeys {
                 "cross-family",
                 "in `:full-nat` mode, translate between IPv4 and IPv6 if no target has the client's address family",
                 Kind.flag(),
-                "`true` if a VIP's family has no default target, else `false`",
+                "`true` if `:default-target` lacks a VIP's address family",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");

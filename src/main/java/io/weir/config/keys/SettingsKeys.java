@@ -76,7 +76,7 @@ public final class SettingsKeys {
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key(
                                 "source-networks",
-                                "with BGP, dedicated prefixes that contain all nodes' source addresses, so that full NAT connections survive a node failure")
+                                "with BGP, prefixes reserved for all nodes' full NAT source addresses")
                         .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
@@ -132,6 +132,7 @@ public final class SettingsKeys {
                 keys.key("circuit-breaker", "default CIRCUIT-BREAKER")
                         .maybe(ControlKeys.CIRCUIT_BREAKER, "see its table", ControlPlane::circuitBreaker),
                 keys.key("cluster", "CLUSTER settings").optional(ClusterKeys.STRUCTURE, ControlPlane::cluster),
+                // Weir creates the FIFO if it is missing.
                 keys.key(
                                 "vrrp-notify-fifo",
                                 "path of keepalived's `vrrp_notify_fifo`, from which Weir reads its VRRP state")
@@ -149,13 +150,13 @@ public final class SettingsKeys {
                         .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),
                 keys.key(
                                 "recovery-step-sec",
-                                "duration of each slow-start step (25%, 50% and 75% of the weight) for recovered or newly discovered targets")
+                                "duration of each slow-start step, in which a recovered or newly discovered target gets 25%, 50% or 75% of its weight")
                         .optional(Kind.seconds(0, 3600), HealthChecks::recoveryStep));
     }
 
     private static Drains drains(Keys<Drains> keys) {
         return new Drains(
-                keys.key("default-drain-timeout-ms", "drain timeout; remaining TCP connections are not closed")
+                keys.key("default-drain-timeout-ms", "how long a drain waits for a target's connections to end")
                         .optional(Kind.millis(1000, Drains.MAX_TIMEOUT_MS), Drains::timeout),
                 keys.key("drain-check-interval-ms", "how often a drain counts the remaining connections")
                         .optional(Kind.millis(100, 60_000), Drains::checkInterval));

@@ -21,7 +21,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Lists the unordered flow table in sorted pages. Scanning the table for every page would take quadratic time, so from
  * the second page on, a {@link Listing} caches the sorted keys of the remaining connections. Each page takes the next
- * keys and reads their flows from the table. If the listing has expired, the table is scanned again.
+ * keys and reads their flows from the table. If the listing has expired, the table is scanned again. Connections that
+ * start during a listing may be missing from it. A listing takes up to 250 MB outside the heap while it is built.
  */
 final class ConnectionPages {
 

@@ -16,7 +16,10 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The VIPs, gratuitous ARP settings and notify FIFOs in a keepalived.conf(5) and the files that it includes. */
+/**
+ * The VIPs, gratuitous ARP settings and notify FIFOs in a keepalived.conf(5) and the files that it includes. This class
+ * does not evaluate keepalived's $ parameters or its conditions on the host name.
+ */
 public final class KeepalivedFile {
 
     public static final Path DEFAULT_PATH = Path.of("/etc/keepalived/keepalived.conf");
