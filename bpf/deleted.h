@@ -10,6 +10,12 @@
  * 2. One of them sends a segment, which contains the sequence numbers of both directions.
  * 3. output/reject.h turns the segment into two RSTs. One goes back to the sender. The other enters balance() again,
  *    and is forwarded to the other side.
+ *
+ * In direct server return, or if the target runs on this host, the target is reset only if the client answers. A
+ * deleted flow's record stays as long as that of an idle TCP flow, so a late packet still causes the RSTs. A node that
+ * starts with empty tables lacks the record, and may forward the client's packets again.
+ *
+ * If the flow table fills up, the records of deleted flows are freed early.
  */
 #ifndef WEIR_DELETED_H
 #define WEIR_DELETED_H

@@ -7,6 +7,9 @@
  * not replicated to peers. Direct server return needs no flow record.
  *
  * For these records, the flow table's hash also covers the target. A record expires after the UDP timeout.
+ *
+ * Peers have no copy of the records, so replies that are in flight during a failover are lost. An ICMP error from the
+ * client's side is balanced like a datagram, so it can miss the target whose reply caused it.
  */
 #ifndef WEIR_OPEN_DATAGRAM_H
 #define WEIR_OPEN_DATAGRAM_H
@@ -51,6 +54,8 @@ __noinline bool find_datagram_record(struct scratch *scratch)
  * Inserts the flow record for a datagram that needs no source NAT. The same client port may already have a record for
  * the same target, but through another VIP. The two records cannot coexist, because a reply from the target would match
  * both. So the older record is removed, and replies are translated to the VIP that the client used last.
+ *
+ * If the other listener does not have :per-datagram, its flow stays, and all replies come from that listener.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {

@@ -4,6 +4,9 @@
  * its own limit. Beyond the limit, a failure costs only two map lookups, so floods stay cheap.
  *
  * A connection counts as failed when it is refused, or when its half-open record expires.
+ *
+ * A handshake is not counted if its record is evicted before it expires, or if the client reuses the port. The counters
+ * are in a pinned map, so they survive a restart of the process.
  */
 #ifndef WEIR_FLOW_FAILURE_H
 #define WEIR_FLOW_FAILURE_H

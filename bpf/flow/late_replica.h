@@ -3,6 +3,9 @@
  * In a cluster, waits one second before resetting an unknown connection. When a route changes or a VIP moves, a
  * connection's packets can reach this node before the peer has replicated the flow. This node silently drops such
  * packets during that second. The client retransmits them, and by then the replica has normally arrived.
+ *
+ * If the replica never arrives and the target sends first, only the target is reset. A client that waits for the
+ * target's data then hangs until its own timeout.
  */
 #ifndef WEIR_FLOW_LATE_REPLICA_H
 #define WEIR_FLOW_LATE_REPLICA_H

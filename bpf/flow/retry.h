@@ -10,6 +10,9 @@
  * The client does not see a target's refusal. output/retry.h overwrites the refusal packet with a cached copy of the
  * client's SYN, and reinjects that SYN for the retry. If the SYN is no longer in the cache, the retry happens when the
  * client retransmits.
+ *
+ * A connection that the target has accepted is never retried. If the last target refuses too, the client gets that
+ * refusal. With SNI routes, an ICMP error is treated as no answer.
  */
 #ifndef WEIR_FLOW_RETRY_H
 #define WEIR_FLOW_RETRY_H

@@ -11,6 +11,9 @@
  * Replicating a full NAT flow needs version 4 of the cluster's frame format, and a cross-family flow needs version 7. A
  * peer gets these flows only if it announces support; see the Java classes flow/FlowKind, flow/ChangesWriter and
  * cluster/link/Identity. Nodes divide the source ports among themselves in node/peers/ClusterService.
+ *
+ * If this host's address changes, UDP flows continue from the new address. TCP connections that use the old address as
+ * their NAT source address hang, like the host's own connections.
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H

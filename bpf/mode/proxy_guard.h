@@ -19,8 +19,12 @@
  * has the socket, it answers with an ACK, and the connection continues. Otherwise it answers with an RST, which tells
  * the client that the connection is closed. Guard probes are unrelated to the probes for idle flows in flow/probe.h.
  *
- * A client's RST is never blocked. One gap remains: the target may abort the connection while a forwarded packet is
+ * A client's RST is never blocked. Some gaps remain. The target may abort the connection while a forwarded packet is
  * still on its way.
+ *
+ * The guard also cannot stop a packet whose last IP fragment is delayed. It assumes that the target's
+ * net.ipv4.tcp_fin_timeout is at least 60 s, and that both directions pass through one node. Turning SYN cookies off on
+ * the target closes all of these gaps.
  */
 #ifndef WEIR_MODE_PROXY_GUARD_H
 #define WEIR_MODE_PROXY_GUARD_H

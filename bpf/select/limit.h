@@ -140,6 +140,10 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
  * Applies the target's connection limit and the rate limits to the client's ACK that would complete a handshake.
  * Returns REASON_NONE, or the reason why the ACK must be dropped. A retransmitted ACK is checked again, so the
  * handshake can still complete later.
+ *
+ * A burst can still exceed the connection limit by one connection for each additional CPU. With the PROXY protocol, SNI
+ * routes or UDP, all flows that began before the target became full can exceed the limit. Connections that this node
+ * takes over from a peer are counted, but never refused.
  */
 __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
 {

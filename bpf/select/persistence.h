@@ -3,6 +3,9 @@
  * Session persistence: a table binds each client to a target's IP address. It stores the address rather than the
  * target's index, so that all nodes, and proxies on different ports, can share an entry. flow/persistence.h writes the
  * table.
+ *
+ * Because an entry is shared, a failure of one port of a server moves the client in all proxies of the persistence
+ * group. If all targets of a group are drained, even the clients that have an entry are not served.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H

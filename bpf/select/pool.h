@@ -11,6 +11,8 @@
  *
  * pool_select() can run twice for one connection: for a retransmitted packet, or first in XDP and again in TC. It must
  * therefore have no side effects. pool_commit() updates the counters once the flow is open.
+ *
+ * The selection takes no lock, so two CPUs that select at the same moment can choose the same target.
  */
 #ifndef WEIR_SELECT_POOL_H
 #define WEIR_SELECT_POOL_H

@@ -10,6 +10,9 @@
  *
  * Because the cookie includes the first sequence number, a segment's offset in the client's stream can be computed
  * from the segment alone.
+ *
+ * As with all SYN cookies, a client whose final ACK is lost stays unknown until it sends data. If the protocol expects
+ * the server to send first, that client hangs.
  */
 #ifndef WEIR_SNI_COOKIE_H
 #define WEIR_SNI_COOKIE_H

@@ -7,6 +7,8 @@
  *
  * A set and its entries are read and written under the set's lock. The lock is not a bpf_spin_lock, because BPF forbids
  * function calls while such a lock is held.
+ *
+ * If a proxy loses its last SNI route, the handshakes that are in progress are reset.
  */
 #ifndef WEIR_SNI_HELLO_TABLE_H
 #define WEIR_SNI_HELLO_TABLE_H

@@ -6,7 +6,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** DNS resolution of targets' host names. If a lookup fails, the previous addresses are kept. */
+/**
+ * DNS resolution of targets' host names. If a lookup fails, the previous addresses are kept.
+ *
+ * <p>Discovery sources, and the host names that they list, are not included.
+ */
 public interface Dns {
 
     List<NameStatus> list();

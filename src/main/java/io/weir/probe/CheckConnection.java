@@ -103,6 +103,9 @@ final class CheckConnection implements AutoCloseable {
      * Waits for the target's SYN-ACK, but does not complete the handshake, which MySQL and MariaDB would count as a
      * failed login. Turning TCP_QUICKACK off makes the kernel delay the final ACK by 200 ms. The socket is closed
      * during that delay, so the target gets an RST instead of the ACK.
+     *
+     * <p>On an overloaded host, the ACK can leave before the socket is closed. The application then sees a reset
+     * connection.
      */
     void halfOpen(Probe probe) throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);

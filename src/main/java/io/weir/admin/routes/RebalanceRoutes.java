@@ -11,7 +11,11 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request. */
+/**
+ * HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request.
+ *
+ * <p>A caller that stops reading without disconnecting can keep the steering in place for 30 s.
+ */
 record RebalanceRoutes(ManagedNode node, EventStreams events) {
 
     private static final String PATH = "proxies/{name}/rebalance";

@@ -41,7 +41,11 @@ public final class PrefixFiles {
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
             .as(Prefixes::of, Prefixes::all);
 
-    /** Parses {@code {:file "path"}}. Its printed form has the file's checksum, so a reload detects edits. */
+    /**
+     * Parses {@code {:file "path"}}. Its printed form has the file's checksum, so a reload detects edits.
+     *
+     * <p>The admin API shows a list in this printed form, and accepts that form only while a proxy uses the file.
+     */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")
                 .required(

@@ -30,6 +30,8 @@ import java.util.stream.Stream;
  * drain ends when the operator cancels it, or when no backup can replace the target any longer.
  *
  * <p>A peer with an older Weir version sees such a target as an ordinary drained target.
+ *
+ * <p>If a discovery source removes a failed target and lists it again later, the target can get traffic again.
  */
 public final class Failovers {
     private final State state;
@@ -106,7 +108,11 @@ public final class Failovers {
                         .isPresent();
     }
 
-    /** Whether a target counts as failed cluster-wide. A failure seen only by this node must not drain the target. */
+    /**
+     * Whether a target counts as failed cluster-wide. A failure seen only by this node must not drain the target.
+     *
+     * <p>A second node must confirm the failure, unless no peer is alive, health is not shared or the circuit is open.
+     */
     private boolean hasFailedForAll(ProxyTarget target) {
         Cluster.Sync sync =
                 state.requireDesired().settings().control().cluster().sync();

@@ -92,6 +92,9 @@ final class HealthFold {
     /**
      * Marks new targets as unchecked, so that they get no connections before their first health check. Requires that
      * {@code state.desired()} is present.
+     *
+     * <p>Only added targets are marked. Turning checks on therefore takes no serving target out before its first
+     * result.
      */
     static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
         Desired desired = state.desired().orElseThrow();

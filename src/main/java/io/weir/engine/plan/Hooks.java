@@ -74,6 +74,9 @@ public final class Hooks {
      * Returns the interfaces on which replies from targets arrive. A target on this host replies over lo only if its
      * flow uses source NAT. That happens with IPv4/IPv6 translation, and in flows taken over from a peer. Without
      * source NAT, lo is not needed, because the reply is translated as it leaves the host.
+     *
+     * <p>If a reload turns translation off in all proxies, lo is detached. Translated connections to a target on this
+     * host then hang.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());

@@ -17,7 +17,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Applies {@link Steering} to lookup tables. The effective weights in the node's status do not change. */
+/**
+ * Applies {@link Steering} to lookup tables. The effective weights in the node's status do not change.
+ *
+ * <p>The steered tables are in the data path. If the process is killed, steering continues until its next start.
+ */
 public final class SteeredTables {
 
     private SteeredTables() {}

@@ -13,6 +13,10 @@ import java.util.stream.Stream;
  * addresses. It also announces the networks that contain all nodes' source addresses. So a reply normally follows the
  * host route to the node that opened the connection. If that node is gone, the reply follows the network route to any
  * other node, which has a replica of the connection.
+ *
+ * <p>If a target runs on a node, the router can send the target's replies back to that node while a peer is down. The
+ * node forwards these replies but does not trust them. It then misses the target's FIN, and a connection with a PROXY
+ * header can stall.
  */
 public final class SourcePrefixes {
 

@@ -36,6 +36,9 @@ import java.util.stream.Collectors;
  * Watches the sources of a node's targets. A source is identified by its {@link TargetSource#text}. No thread starts
  * before the first source is added. Files are read on separate threads and without a lock, so that a blocked file
  * system delays neither the other sources nor a reload.
+ *
+ * <p>A rollback may restore an unreadable source. If that source is no longer watched, it has no targets until it can
+ * be read.
  */
 public final class Discovery implements AutoCloseable {
 

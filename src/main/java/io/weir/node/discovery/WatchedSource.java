@@ -36,7 +36,11 @@ import org.slf4j.LoggerFactory;
 /** Watches one source, and keeps its last good list after any failure. Times are in milliseconds. Not thread-safe. */
 final class WatchedSource {
 
-    /** How long a removed target keeps its drain. Service discovery may drop a server while it restarts. */
+    /**
+     * How long a removed target keeps its drain. Service discovery may drop a server while it restarts.
+     *
+     * <p>The drains of removed targets do not survive a restart of Weir.
+     */
     static final long FORMER_MS = Duration.ofMinutes(15).toMillis();
 
     private static final Logger LOG = LoggerFactory.getLogger(WatchedSource.class);

@@ -171,7 +171,12 @@ final class ProxyGroups {
         });
     }
 
-    /** Selects the group as the data path does: by server name, else by the longest source prefix, else the default. */
+    /**
+     * Selects the group as the data path does: by server name, else by the longest source prefix, else the default.
+     *
+     * <p>The SNI route of a connection that was taken over from a peer is unknown, so the connection is treated as if
+     * no server name had matched.
+     */
     private Map<Integer, Member> groupOf(Flow flow) {
         if (flow.sniRoute().isPresent()) {
             return byServerName.getOrDefault(flow.sniRoute().get(), Map.of());

@@ -54,7 +54,12 @@ final class StopConditions {
                 : Optional.of("a VIP has moved, or a node has joined or left");
     }
 
-    /** Detects a broken target that attracts the new connections. A health check may be slow, or not configured. */
+    /**
+     * Detects a broken target that attracts the new connections. A health check may be slow, or not configured.
+     *
+     * <p>A target that silently drops connections may be noticed only after {@code :syn-timeout-sec}. In direct return,
+     * refusals are not visible either.
+     */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();
         for (TargetPool pool : groups.pools.values()) {
