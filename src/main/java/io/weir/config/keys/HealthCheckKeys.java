@@ -61,7 +61,7 @@ public final class HealthCheckKeys {
                 keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                         .maybe(
                                 Kind.flag(),
-                                "from PROXY, but `false` when checking a different `:port`",
+                                "from PROXY; `false` if the check's `:port` differs from the target's",
                                 HealthCheck::proxyProtocol)
                         .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();

@@ -103,7 +103,7 @@ public final class ListenKeys {
                         "address", "virtual IP address (VIP), or `:local` for every address of this host")
                 .maybe(
                         ADDRESS,
-                        "`:local`, or any destination address if `:interfaces` is set",
+                        "`:local`; but if `:interfaces` is set, every destination address matches",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
         Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(

@@ -88,7 +88,7 @@ public final class ProxyKeys {
                 listen,
                 options.maybe(
                         "health-check",
-                        "enables this HEALTH-CHECK for the proxy's targets",
+                        "the proxy's HEALTH-CHECK; setting it enables the checks",
                         HealthCheckKeys.STRUCTURE.over(healthDefaults),
                         "from SETTINGS",
                         ProxyOption.HEALTH_CHECK));
@@ -154,7 +154,7 @@ public final class ProxyKeys {
                 "cross-family",
                 "in `:full-nat` mode, translate between IPv4 and IPv6 if no target has the client's address family",
                 Kind.flag(),
-                "`true` if `:default-target` lacks a VIP's address family",
+                "`true` if a VIP has no default target of its own address family",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");

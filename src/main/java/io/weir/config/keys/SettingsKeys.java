@@ -71,12 +71,12 @@ public final class SettingsKeys {
                 guards(keys.part(Settings::guards)),
                 control(keys.part(Settings::control)));
         return Optional.of(settings.withSourceAddresses(keys.key(
-                                "source-addresses", "default source addresses for full NAT; tunnels do not use them")
+                                "source-addresses", "default source addresses for full NAT, but not for DSR tunnels")
                         .maybe(ProxyKeys.SOURCE_ADDRESSES, "`:auto`", all -> CommonKinds.some(all.sourceAddresses()))
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key(
                                 "source-networks",
-                                "with BGP, prefixes reserved for all nodes' full NAT source addresses")
+                                "with BGP, the prefixes from which the nodes take their full NAT source addresses")
                         .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
