@@ -161,8 +161,8 @@ final class MessageAllowlist {
     }
 
     /**
-     * Checks that a message has the right class of content for its qualifier (type name). Gossip types must be enclosed
-     * in gossip, and other types must not be. A violation would crash a thread of the scalecube library.
+     * Checks that a message's content has the class that its qualifier (type name) requires. The types in
+     * {@link #IN_GOSSIP}, and only those, must arrive as gossip. An invalid message would crash a scalecube thread.
      */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());

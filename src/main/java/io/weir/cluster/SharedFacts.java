@@ -218,7 +218,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     /**
      * Sends an operator's decision about a target to all nodes, where it overrides the current state.
      *
-     * @return false if this kind of state is not shared, or if too many unconfigured targets are stored to add this one
+     * @return false if this kind of state is not shared, or if the target is not configured here and the store is full
      */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));

@@ -113,7 +113,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Returns this host's name between commas, or "" if unknown. UnknownHostException has no getter for it. */
+    /** Returns ", HOSTNAME," for an error message, or "" if unknown. UnknownHostException has no host name getter. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }

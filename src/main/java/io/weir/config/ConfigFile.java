@@ -136,7 +136,7 @@ public final class ConfigFile {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException invalid) { // JSON or a missing quote can still parse as EDN, so check for both
+        } catch (ConfigException invalid) { // the cause may be JSON or a missing quote; both can parse as EDN
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))
@@ -265,7 +265,7 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** Returns the host names and sources in targets and source routes, keyed by their path in the configuration. */
+    /** Returns all host names and target sources (SRV names, files), keyed by their path in the configuration. */
     public Map<String, String> hosts() {
         Map<String, String> hosts = new TreeMap<>();
         for (int i = 0; i < desired.proxies().size(); i++) {

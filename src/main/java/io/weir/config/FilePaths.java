@@ -49,7 +49,7 @@ public final class FilePaths {
                     Paths.key(SETTINGS, "commands"),
                     "only the configuration file may name a program: write it there and run 'weir reload'");
         }
-        // The hook is called with arguments that the program of a health check or a notification does not expect.
+        // Even a program already in :commands must not become the hook, as it may not expect the hook's arguments.
         Optional<String> hook = wanted.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put(

@@ -119,8 +119,8 @@ public final class SharedText {
     }
 
     /**
-     * Returns an error for each file of targets outside the allowed directory. Unlike access lists, these files are
-     * never stored in a revision, so there is no exception for a stored copy.
+     * Returns an error for each file of targets outside the directory {@code lists}. An access list may be elsewhere if
+     * the revision embeds a copy of it, but revisions never embed files of targets.
      */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
         Map<String, String> errors = new LinkedHashMap<>();

@@ -40,7 +40,7 @@ public final class TargetFile {
     private static final int DEFAULT_WEIGHT = 100;
     private static final String SHAPE = "write [{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}]";
 
-    /** Matches the start of JSON, but not a line with an IPv6 address in brackets. */
+    /** Matches the start of a JSON file. The "[" of an IPv6 target, as in {@code [2001:db8::1]:80}, does not match. */
     private static final Pattern JSON = Pattern.compile("\\s*+(\\{|\\[(?![0-9A-Fa-f:]))");
 
     private static final Pattern NAMED = Pattern.compile("([^:]*[A-Za-z][^:]*):([1-9][0-9]{0,4})");
@@ -52,7 +52,7 @@ public final class TargetFile {
         this.file = file;
     }
 
-    /** The file cannot be used. The message has its path, the line, the reason and what to do. */
+    /** Thrown if the file is unusable. The message gives the path, the line, the reason and advice. */
     public static final class InvalidFileException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -61,14 +61,14 @@ public final class TargetFile {
         }
     }
 
-    /** Returns the path of a file source. A relative path starts at the directory of the configuration file, if any. */
+    /** Resolves the path of a file of targets against the configuration file's directory, if there is one. */
     public static Path path(String location, Optional<Path> configuration) {
         return configuration
                 .map(file -> file.toAbsolutePath().normalize().resolveSibling(location))
                 .orElseGet(() -> Path.of(location).toAbsolutePath());
     }
 
-    /** Returns the error for a change that adds a host name without an address, or an unreadable source. */
+    /** Returns the error message for a new host name or SRV name that does not resolve, or an unreadable file. */
     public static String unresolved(String host) {
         return TargetSource.parse(host)
                 .map(source -> source.kind() == TargetSource.Kind.FILE
@@ -80,9 +80,9 @@ public final class TargetFile {
     }
 
     /**
-     * Returns the file's targets, in its order. The list is empty only if the file has an empty list.
+     * Returns the targets in file order. The result is empty only if the file contains an explicit empty list.
      *
-     * @param knownPorts the ports of the file's previous content, which help to recognize a last line that is cut short
+     * @param knownPorts the target ports from the previous read of the file, used to detect a truncated last line
      */
     public static List<Target> read(Path file, Set<Integer> knownPorts) throws InvalidFileException {
         TargetFile reader = new TargetFile(file);
@@ -146,8 +146,8 @@ public final class TargetFile {
     }
 
     /**
-     * Whether the last target's port is a prefix of a port that another target uses or has used, as 80 is of 8080.
-     * Many programs write no final newline, so its absence alone is no reason to refuse a file.
+     * Whether the last line looks truncated: its port is a prefix of another current or earlier port, as 80 is of 8080.
+     * A missing final newline alone does not show truncation, because many programs omit that newline.
      */
     private boolean mayBeCut(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());

@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Checks the program of {@code :address-hook}. A backup never runs the program, so only a failover would show a fault. */
+/**
+ * Checks that the {@code :address-hook} program is executable. A VRRP backup never runs the program, so a missing
+ * program would otherwise go unnoticed until a failover.
+ */
 final class AddressHookChecks {
 
     private AddressHookChecks() {}

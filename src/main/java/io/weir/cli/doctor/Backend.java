@@ -47,7 +47,7 @@ record Backend(Endpoint endpoint, Proxy proxy) {
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /** Reports a backend with an unresolved MAC address. The caller must first send it a packet, to trigger ARP. */
+    /** Reports this backend if its MAC address is unresolved. First send the backend a packet, to trigger ARP. */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

@@ -31,7 +31,7 @@ final class FirewallChecks {
                 .toList();
     }
 
-    /** A VRRP instance sends its adverts in the IP version of its first VIP. */
+    /** Reports firewall rules that block VRRP adverts. A VRRP instance uses the IP version of its first VIP. */
     List<Finding> adverts(KeepalivedFile file) {
         return file.interfaces().entrySet().stream()
                 .flatMap(instance -> file.instances().entrySet().stream()
@@ -46,7 +46,7 @@ final class FirewallChecks {
                 .toList();
     }
 
-    /** Assumes that the routers are on the interfaces of the listeners, to which they send the clients' packets. */
+    /** Reports firewall rules that block BFD. Assumes that the routers are attached to the listeners' interfaces. */
     List<Finding> bfd(Desired desired) {
         return HostListeners.interfaces(desired).stream()
                 .flatMap(name -> Stream.of(Family.values()).flatMap(family -> obstacles.ofBfd(name, family).stream()))

@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Checks that this host lets keepalived work with Weir: that SELinux permits its scripts and its FIFO, and that the
- * programs that {@code weir-vips} needs are installed.
+ * Checks that keepalived can work with Weir on this host. SELinux must permit keepalived's scripts and notify FIFO, and
+ * the tools that the {@code weir-vips} script calls must be installed.
  *
  * @param root the root of the file system
  */
@@ -30,14 +30,15 @@ record KeepalivedHostChecks(Path root) {
     private static final String MODULE = "weir-keepalived";
 
     /**
-     * Matches a command that executes a file of /usr/libexec/keepalived. Only such a script leaves keepalived's domain,
-     * which may not read the BPF file system. A shell that merely reads the file stays in that domain.
+     * Matches a command that executes a script in /usr/libexec/keepalived. SELinux runs only these scripts unconfined.
+     * Other scripts stay in keepalived's SELinux domain, which may not read the BPF file system. "sh SCRIPT" does not
+     * match, because the shell only reads the script instead of executing it.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 
     private static final Pattern SCRIPT_PATH = Pattern.compile("(?<![^\\s'])/[^\\s']*/weir-(ready|vips)(?![^\\s'])");
 
-    /** Reports scripts that do not exist. Only the packages install them; a source tree does not. */
+    /** Reports Weir scripts that keepalived.conf names but that do not exist. Only Weir's packages install them. */
     List<Finding> missingScripts(KeepalivedFile file) {
         return file.weirScripts().stream()
                 .flatMap(command -> SCRIPT_PATH.matcher(command).results())
@@ -66,14 +67,14 @@ record KeepalivedHostChecks(Path root) {
         return findings;
     }
 
-    /** Looks for the module in the store of each policy, at the default priority of semodule(8). */
+    /** Whether Weir's SELinux module is installed in any policy, at semodule(8)'s default priority of 400. */
     private boolean hasModule() {
         return Optional.ofNullable(root.resolve("var/lib/selinux").toFile().listFiles()).stream()
                 .flatMap(Stream::of)
                 .anyMatch(policy -> new File(policy, "active/modules/400/" + MODULE).exists());
     }
 
-    /** Warns if {@code weir-vips} cannot announce the addresses that it adds. Minimal installations lack the tools. */
+    /** Warns if arping or perl is missing, as on minimal systems. {@code weir-vips} needs them to announce VIPs. */
     List<Finding> announcementTools(KeepalivedFile file, Desired desired) {
         return desired.proxies().stream()
                 .filter(_ -> file.followsWeir())

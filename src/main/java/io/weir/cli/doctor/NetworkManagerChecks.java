@@ -17,8 +17,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Checks whether a single node would lose a VIP when NetworkManager activates or reapplies the interface's profile. The
- * package's dispatcher script restores only the addresses of /etc/weir/addresses.
+ * Checks whether a standalone node would lose a VIP when NetworkManager activates or reapplies the interface's profile.
+ * Weir's NetworkManager dispatcher script restores a VIP only if /etc/weir/addresses lists it.
  *
  * @param root the root of the file system
  * @param indices looks up an interface's index by name

@@ -76,7 +76,7 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
 
     private static boolean keeps(String settings, IpAddress address) {
         String kept = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
-        // "static" does not keep deprecated IPv6 addresses, and keepalived and Weir add IPv6 VIPs as deprecated.
+        // KeepConfiguration=static does not protect IPv6 VIPs, because keepalived and Weir mark them as deprecated.
         return kept.matches("(?i)yes|true|on|1")
                 || (kept.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address").anyMatch(value -> isAddress(value, address));

@@ -177,7 +177,7 @@ public final class PinnedStatus {
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
-        shares.putAll(ofFamily); // do not add: a target in both the IPv4 and the IPv6 table could exceed 100%
+        shares.putAll(ofFamily); // overwrite rather than sum, or a target in both families' tables could exceed 100%
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {

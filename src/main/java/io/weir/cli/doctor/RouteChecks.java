@@ -133,9 +133,9 @@ final class RouteChecks {
     }
 
     /**
-     * Whether the backend's reply returned through this host, given the interfaces on which it was seen. A reply on a
-     * client-facing interface has bypassed NAT and does not count, unless it was also seen on the interface that leads
-     * to the backend.
+     * Whether the backend's reply returned through this host. A reply counts if it arrived on the interface that leads
+     * to the backend. It also counts if it arrived only on interfaces without a listener of the proxy. On a listener's
+     * interface, a reply would bypass NAT.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         return arrivedOn.contains(trial.via())

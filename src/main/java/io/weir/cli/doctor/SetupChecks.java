@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The checks of the firewall, SELinux and scripts that {@code weir setup} runs on its new files, before anything starts. */
+/** Checks the firewall, SELinux and scripts for the files of {@code weir setup}, before any service starts. */
 public final class SetupChecks {
 
     private SetupChecks() {}

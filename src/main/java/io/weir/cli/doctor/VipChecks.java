@@ -41,7 +41,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** How many times to poll for an ARP reply. Together, the polls outlast one ARP retransmission by the kernel. */
+    /** How many times to poll for an ARP reply: long enough for the kernel to resend its ARP request once. */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -60,7 +60,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                if (fifo().isEmpty()) { // otherwise the keepalived checks include this systemd-networkd check
+                if (fifo().isEmpty()) { // with a FIFO, the keepalived checks run this systemd-networkd check
                     NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);
                 }

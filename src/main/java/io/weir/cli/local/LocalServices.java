@@ -193,8 +193,9 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Marks the configuration as too large for the data path, with {@code shortage} as the error message. If it already
-     * has errors, returns it unchanged: a starting node would report those first, and they may have line numbers.
+     * Marks the configuration as too large for the data path, with {@code shortage} as the error message. A
+     * configuration that already has errors is returned unchanged, because a starting node would report those errors
+     * first. They may also have line numbers, which {@code shortage} lacks.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 final class NetworkdDropIns {
 
-    /** Matches the path of a drop-in, relative to /etc. The name differs from weir.conf, which operators write. */
+    /** Matches a drop-in's path, relative to /etc. The name is not weir.conf, because operators use that name. */
     static final String PATHS = "systemd/(?:network/[^/ ]+\\.network|networkd\\.conf)\\.d/weir-setup\\.conf";
 
     private static final String NAME = "weir-setup.conf";
@@ -31,7 +31,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Starts with empty versions of the existing drop-ins, so that no address of an earlier setup remains. */
+    /** Plans to empty all existing drop-ins, so that the addresses of an earlier setup do not remain in them. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -42,14 +42,14 @@ final class NetworkdDropIns {
                 .forEach(file -> files.put(file, HEADER));
     }
 
-    /** Keeps the addresses that keepalived adds. networkd must not add them, because only the master may have them. */
+    /** Tells networkd to keep keepalived's addresses, but not to add them: only the VRRP master may have them. */
     void keepAddressesOf(String keepalivedConf) {
         KEEPALIVED_INTERFACE
                 .matcher(keepalivedConf)
                 .results()
                 .map(match -> match.group(1))
                 .distinct()
-                // With "static", systemd 252 still removes IPv6 VIPs, because keepalived adds them as deprecated.
+                // "static" is not enough: systemd 252 would still remove IPv6 VIPs, which keepalived marks deprecated.
                 .forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
     }
 
@@ -57,13 +57,13 @@ final class NetworkdDropIns {
     void add(List<String> addresses) {
         for (String line : addresses) {
             String[] words = line.split(" ", 3);
-            // The IPv6 options are those of AddressFile.
+            // As in AddressFile, an IPv6 address skips duplicate address detection and is marked as deprecated.
             String options = words[0].contains(":") ? "DuplicateAddressDetection=none\nPreferredLifetime=0\n" : "";
             append(words[2], "[Address]\nAddress=" + words[0] + "\n" + options);
         }
     }
 
-    /** Keeps the routes through which Weir passes the VIPs to BIRD. */
+    /** Stops networkd from removing the kernel routes that Weir adds to tell BIRD which VIPs to announce. */
     void keepRoutes() {
         if (Files.exists(networkd.root().resolve("run/systemd/netif/state"))) {
             files.put(etc.resolve("systemd/networkd.conf.d/" + NAME), HEADER + "[Network]\nManageForeignRoutes=no\n");
@@ -86,7 +86,7 @@ final class NetworkdDropIns {
         return file.endsWith(NAME);
     }
 
-    /** Overrides a strict umask. networkd does not run as root, and must be able to read all files of an interface. */
+    /** Makes a drop-in and its directory world-readable despite the umask, because networkd does not run as root. */
     static void makeReadable(Path file) throws IOException {
         Files.setPosixFilePermissions(file.resolveSibling("."), PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));

@@ -180,8 +180,8 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // Keys are present if this host joins a cluster. It will run the cluster's configuration, which may differ from
-        // this file, so the host checks are skipped.
+        // Skip the host checks if this host joins a cluster, in which case "keys" is present. The host will then run
+        // the cluster's configuration, which may differ from this file.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }

@@ -181,8 +181,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Whether the user may correct this value after an error. Any earlier answer may be corrected. So may an
-     * automatically chosen network interface, but only if the user has already answered a prompt.
+     * Whether to prompt for this value again after an error. True for any value that the user entered at a prompt. Also
+     * true for an automatically chosen network interface, if the user has answered at least one prompt.
      */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());

@@ -76,8 +76,8 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's addresses that are unsafe as VIPs, because the {@code weir-vips} script would add them on the
-     * peer too. These are all addresses except keepalived's VIPs and this node's cluster address.
+     * Returns this host's static addresses: all except keepalived's VIPs and this node's cluster address. A static
+     * address is unsafe as a VIP, because the {@code weir-vips} script would add it on the peer too.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());

@@ -61,8 +61,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuit breakers and health overrides to facts for peers. The newest fact
-     * wins, so these get the oldest possible timestamp: they must not undo a cancellation made on a peer.
+     * Converts the operator's drains, open circuit breakers and health overrides to facts for peers. They get the
+     * oldest possible timestamp, so that if one of them was cancelled on a peer, the cancellation wins.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

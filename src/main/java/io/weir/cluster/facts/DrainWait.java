@@ -103,7 +103,7 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** Handles a peer's clean shutdown. Drains wait longer than after a crash, as other nodes take its flows later. */
+    /** Handles a peer's clean shutdown. Its flows are taken over later than after a crash, so drains wait longer. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }

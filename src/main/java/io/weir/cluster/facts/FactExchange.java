@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class FactExchange {
 
-    /** How long to wait for answers to pending sync requests after health sharing is turned back on. */
+    /** After health sharing is turned back on, the minimum delay before this node resends its failed checks. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -300,7 +300,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame. Returns false if it is malformed. Ignores nodes that have not joined yet; they will retry. */
+    /** Handles a frame. Returns false if it is malformed. A sender that has not joined yet is ignored, and retries. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {

@@ -64,7 +64,7 @@ sealed interface FactFrame {
     /**
      * Ends the response to a {@link Digest}.
      *
-     * @param checks echoes {@link Digest#checks}. It tells the requester whether the answered digest is out of date
+     * @param checks a copy of {@link Digest#checks}. If the requester's hash has changed since, it must ask again
      */
     record Done(long checks) implements FactFrame {}
 

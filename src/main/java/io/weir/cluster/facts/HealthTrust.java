@@ -87,7 +87,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops sharing health. Clears the health overrides set on peers, and rechecks every target that has a report. */
+    /** Stops sharing health. Drops overrides that came from peers, and rechecks each target with a health report. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -117,7 +117,7 @@ final class HealthTrust {
         }
     }
 
-    /** Whether a decision may be sent to peers. A check result may not, if its target is assigned to other nodes. */
+    /** Whether a decision may be sent to peers. False only for a check result of a target assigned to other nodes. */
     boolean mayShare(Decision decision) {
         return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
     }

@@ -195,7 +195,7 @@ final class LocalDecisions {
         return doubted;
     }
 
-    /** Returns this node's failed checks of targets that a peer reports as healthy, but only tentatively. */
+    /** Returns this node's failed checks that contradict a peer's tentative report (see {@link #healthy}). */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -161,7 +161,7 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context.handler(), context.refusals());
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // Check again. If the keys changed during the handshake, restrict() did not see this connection yet.
+        // Check the session's key again. If the keys changed during the handshake, restrict() missed this connection.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }

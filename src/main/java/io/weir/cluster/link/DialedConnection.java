@@ -39,8 +39,8 @@ final class DialedConnection implements AutoCloseable {
     }
 
     /**
-     * Flushes the written frames, and adds a keepalive request if one is due. A request is due when the previous one
-     * has been answered, is at least {@code everyMillis} old, and was followed by data.
+     * Flushes the written frames, and adds a keepalive request if one is due. A request is due if data was written
+     * since the previous request. That previous request must also be answered and at least {@code everyMillis} old.
      */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();

@@ -101,7 +101,7 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true, true);
     }
 
-    /** Whether the node supports {@link LinkKind#CONFIG} links. One capability bit covers these and persistence. */
+    /** Whether the node supports {@link LinkKind#CONFIG} links. They share the capability bit of persistence. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

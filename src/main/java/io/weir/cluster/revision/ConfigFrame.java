@@ -52,7 +52,10 @@ public sealed interface ConfigFrame {
      */
     record Serves(String fingerprint, boolean hasRevisions, List<String> roles) implements ConfigFrame {}
 
-    /** Maps the hash of each source to the hash of its targets. A node with sources sends this every second. */
+    /**
+     * Reports the targets that the sender has discovered from its target sources (SRV records or files). Maps each
+     * source's hash to a hash of its targets. Sent every second by nodes that have target sources.
+     */
     record Discovers(Map<String, String> lists) implements ConfigFrame {}
 
     /** Asks a peer for the text of its running configuration, which it returns in {@link Served}. */

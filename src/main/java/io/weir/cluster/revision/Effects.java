@@ -91,7 +91,7 @@ public final class Effects {
         return groups;
     }
 
-    /** A source's real share depends on the targets that it lists, which the configuration does not show. */
+    /** Whether any target is an SRV name or a file of targets. If so, the traffic split cannot be computed here. */
     private static boolean hasSource(Map<Destination, Double> shares) {
         return shares.keySet().stream().map(TargetSource::of).anyMatch(Optional::isPresent);
     }

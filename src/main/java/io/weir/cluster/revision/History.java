@@ -62,14 +62,14 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text. Confirmations and rollbacks are such repeats. */
+    /** Whether an earlier revision has the same text, as is the case for a confirmation or a rollback. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
                         other.number() < header.number() && other.content().equals(header.content()));
     }
 
-    /** Whether a revision differs from its parent and restores the text of an earlier revision. */
+    /** Whether a revision restores the text of an earlier revision, other than its parent's text. */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
@@ -130,7 +130,7 @@ public record History(Map<String, Header> all) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A change made after the oldest revision of a pruned chain is no ancestor, even if its number is lower.
+        // If the chain was pruned, a lower number is not enough: an ancestor must also predate the chain.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();

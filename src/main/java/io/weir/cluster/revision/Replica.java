@@ -126,7 +126,7 @@ public final class Replica {
         }
     }
 
-    /** Applies the newest revision. If that fails, tries the revisions between it and the running one, newest first. */
+    /** Applies the newest revision. If that fails, tries its ancestors that are newer than the running revision. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;

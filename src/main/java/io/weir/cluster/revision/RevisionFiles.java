@@ -234,7 +234,7 @@ public final class RevisionFiles implements RevisionStore {
     /**
      * Records that the node runs a revision.
      *
-     * @param unresolved the revision's host names that do not resolve now; the node may restart without resolving them
+     * @param unresolved the revision's host names that do not resolve now. They will not keep the node from restarting
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         inUse = Stream.concat(

@@ -52,7 +52,8 @@ public interface RevisionStore {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // A node with a fallback ran it last. Prefer lastRun(), as a full disk can leave the fallback id outdated.
+        // If there is a fallback, it is the revision that ran last. Take its id from lastRun() if possible, because a
+        // full disk can leave the stored fallback id outdated.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -171,7 +171,7 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /** Converts an external-check. A shell script runs the command with HAProxy's arguments and main variables. */
+    /** Converts an external-check. A shell wrapper passes HAProxy's arguments and main environment variables. */
     private void external(Directive rule, Map<String, String> keys) {
         keys.put(
                 "command",

@@ -201,7 +201,7 @@ final class HaproxyConditions {
         try {
             matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
         } catch (IllegalArgumentException otherFormat) {
-            // A :file may contain only IP prefixes. This file has other lines, so do not offer it as a :file.
+            // The file has lines that are not IP prefixes, so the generated configuration cannot use it as a :file.
         }
         draft.remarks.differs(
                 origin,
