@@ -111,7 +111,7 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /** Whether IP forwarding is needed: true if any listener has used plain NAT, or if there is no listener yet. */
+    /** Whether IP forwarding is needed. True if there is no listener yet, or if one has ever used plain NAT. */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
     }

@@ -222,7 +222,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return delayedBindingRefusal;
     }
 
-    /** Invalidates the cached next hops. If Weir is not running, the data path itself refreshes them every second. */
+    /** Invalidates the cached next hops. Without a Weir process, the data path refreshes them every second. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -244,7 +244,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** For each DSR VIP that this host serves, stores the MAC addresses of the other servers. Thread-safe. */
+    /** For each DSR VIP on this host, stores the MAC addresses of the other hosts that serve it. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }

@@ -170,7 +170,7 @@ final class SourceNat {
         flows.end(stranded);
     }
 
-    /** Chooses the NAT source ports again. Call this periodically: ip_local_port_range can change without an event. */
+    /** Chooses the NAT source ports again. Call this periodically: no event reports a new ip_local_port_range. */
     synchronized void reviewPorts() {
         if (hasPorts) {
             choosePorts();

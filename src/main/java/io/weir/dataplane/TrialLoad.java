@@ -69,7 +69,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
         return new TrialLoad(List.copyOf(stoppers), List.copyOf(losses));
     }
 
-    /** Returns why the kernel refuses these programs. Omits duplicates, as an old kernel gives one reason for all. */
+    /** Returns why the kernel refuses these programs. A reason that applies to several programs is listed once. */
     private static List<String> refusals(BpfObjects objects, List<String> programs, String consequence) {
         programs.forEach(objects::preload);
         return programs.stream()

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Marks the targets that are backups because of their SRV priority. The marks are attached to the list, because {@link
- * TargetStatus} is part of the Java API and cannot get a new field.
+ * Marks the targets that are backups because of their SRV priority. The marks are stored with a group's list of
+ * targets, because {@link TargetStatus} is part of the Java API and cannot get a new field.
  */
 public final class BackupMarks {
 
@@ -21,7 +21,7 @@ public final class BackupMarks {
         return AnnotatedList.of(group, backups, Set.of());
     }
 
-    /** Whether one of a group's {@code targets} is a backup, by the configuration or by its priority. */
+    /** Whether {@code target}, an element of {@code targets}, is a backup by configuration or by SRV priority. */
     public static boolean isBackup(Group group, List<TargetStatus> targets, TargetStatus target) {
         Set<Endpoint> marked = AnnotatedList.note(targets, Set.of());
         return group.options(target.target()).backup()

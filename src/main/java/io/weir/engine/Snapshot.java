@@ -152,7 +152,7 @@ public record Snapshot(
         OPERATOR
     }
 
-    /** Whether {@code others} holds the very same ProxyStatus objects. They are reused if only counters change. */
+    /** Whether {@code others} has the same ProxyStatus instances. Snapshots share them if only counters changed. */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;

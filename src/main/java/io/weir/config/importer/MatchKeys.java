@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that the imported rules mention. Clients outside these prefixes are all treated
- * alike, so {@link Routing} tries the rules on just one of them. It does the same for names that no rule mentions.
+ * The client prefixes and server names that the imported rules mention. The rules treat all other clients alike, so
+ * {@link Routing} evaluates the rules for just one such client. Likewise, one sample name stands for all other names.
  */
 final class MatchKeys {
 

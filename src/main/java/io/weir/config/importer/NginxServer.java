@@ -207,8 +207,8 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram. It does with "proxy_requests 1". It also does with
-     * "proxy_responses 0" if requests are unlimited. Any other limit on requests or responses causes a warning.
+     * Whether nginx selects a server for each datagram. That is the case with "proxy_requests 1", or with
+     * "proxy_responses 0" and unlimited requests. For any other limit, this method adds a warning.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {

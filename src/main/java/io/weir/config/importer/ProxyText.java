@@ -187,8 +187,8 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. If the original load balancer listened only on 0.0.0.0 or only on ::, Weir still
-     * listens on both IPv4 and IPv6. Clients of the extra family are denied if they could otherwise reach a server.
+     * Returns the prefixes for :deny. A wildcard listener in Weir accepts both IPv4 and IPv6, but the original may have
+     * listened on only one family. Clients of the extra family are then denied, if they could reach a server.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -218,7 +218,7 @@ final class ProxyText {
 
     /**
      * Merges the options of all server pools, because Weir sets most options per proxy. If the pools disagree, the
-     * default pool wins, provided that it has several servers. Otherwise the largest pool wins.
+     * default pool wins. If there is no default pool with several servers, the largest pool wins.
      */
     private Map<String, String> options() {
         Pool leading = routing.defaultPool()
@@ -238,7 +238,7 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // In Weir, ":session-persistence true" affects only the default targets. Set it if the default pool uses it.
+        // In Weir, ":session-persistence true" affects only the default targets, so only the default pool decides.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",

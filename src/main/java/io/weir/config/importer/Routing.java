@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The routes of a listener, in Weir's terms. An empty pool means that connections are refused.
+ * The routes of a listener, in Weir's terms. A route without a pool refuses its connections.
  *
  * <p>HAProxy and nginx try their rules in order, whereas in Weir the most specific prefix or name wins. So rules are
  * not translated one by one. Instead they are evaluated for one sample connection per client prefix and server name,

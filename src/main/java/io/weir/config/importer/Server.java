@@ -47,7 +47,7 @@ final class Server {
         }
     }
 
-    /** Makes this server stand for the targets of SRV records. The weight 100 leaves the records' weights unchanged. */
+    /** Turns this server into an SRV lookup. Its weight becomes 100 (unless 0), which keeps the records' weights. */
     void useSrv(String records) {
         setHost(records);
         isSrv = true;

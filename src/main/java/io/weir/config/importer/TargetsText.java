@@ -70,7 +70,7 @@ final class TargetsText {
                 : text.substring(0, timing) + lineBreak + text.substring(timing);
     }
 
-    /** Formats the servers of a pool as a vector of targets. Without a pool, the result refuses all clients. */
+    /** Formats the servers of a pool as a vector of targets. Without a pool, the vector refuses all clients. */
     String of(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
             // Weir does not allow an empty target list, so write one target with weight 0, which refuses all clients.

@@ -164,9 +164,9 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's file. Some VIPs appear only in Weir's configuration, and the script
-     * moves them to the host that holds keepalived's first VIP. It runs every second, and also when the VRRP state
-     * changes. A state that already has a notify script keeps it, because keepalived allows only one per state.
+     * Adds the weir-vips script to keepalived's file. The script moves the VIPs that only Weir knows to the host that
+     * holds keepalived's first VIP. It runs every second, and as the notify script of each VRRP state. An existing
+     * notify script is not replaced, because keepalived allows only one per state.
      *
      * @return the VRRP instance that must track the script; empty if the file has no address
      */
@@ -245,7 +245,7 @@ final class VrrpText {
         }
     }
 
-    /** Whether keepalived's file runs scripts, which might stop working if enable_script_security were added. */
+    /** Whether keepalived's file runs any scripts. Adding enable_script_security could break those scripts. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
                 .filter(block -> !KeepalivedVirtualServers.isIpvsBlock(block))

@@ -115,7 +115,7 @@ public final class ListenKeys {
                 : one.or(() -> several);
     }
 
-    /** Reads {@code :port} or {@code :ports}. A printed listener uses {@code :ports} only if it has several ports. */
+    /** Reads {@code :port} or {@code :ports}. On output, {@code :ports} is used only for several ports. */
     private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
         Optional<PortRange> one = keys.key("port", "port or port range, such as `\"10000-10100\"`")
                 .maybe(

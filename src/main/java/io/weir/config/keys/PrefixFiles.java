@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
 /** Parses {@code :allow} and {@code :deny}, and loads the prefix files that they refer to. */
 public final class PrefixFiles {
 
-    /** The maximum file size. It fits the maximum number of prefixes, even if all are IPv6 and have a comment. */
+    /** The maximum file size. It is enough for the longest allowed list of IPv6 prefixes, each with a comment. */
     private static final int MAX_BYTES = 64 << 20;
 
     private static final Pattern SECOND_PREFIX = Pattern.compile(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?");
@@ -42,9 +42,10 @@ public final class PrefixFiles {
             .as(Prefixes::of, Prefixes::all);
 
     /**
-     * Parses {@code {:file "path"}}. Its printed form has the file's checksum, so a reload detects edits.
+     * Parses {@code {:file "path"}}. When written back, the map includes the file's checksum, so that a reload detects
+     * edits of the file.
      *
-     * <p>The admin API shows a list in this printed form, and accepts that form only while a proxy uses the file.
+     * <p>The admin API returns this map too. It accepts the map as input only while a proxy uses the file.
      */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")

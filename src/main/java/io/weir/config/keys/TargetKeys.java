@@ -196,7 +196,7 @@ public final class TargetKeys {
         return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
-    /** Reads a single port, or a range equal to the listener's range. Returns 0 for the range; see {@link #port}. */
+    /** Reads a port, or a range that equals the listener's. A range yields 0: keep the client's destination port. */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!CommonKinds.isRange(value)) {
             return PORT.read(value);

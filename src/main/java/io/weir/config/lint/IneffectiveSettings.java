@@ -85,12 +85,12 @@ public final class IneffectiveSettings {
                                 + " :protocols [:tcp] under :listen");
     }
 
-    /** Returns a note if a group's weights sum to nearly 100, which suggests percentages with a typo. */
+    /** Returns a note if a group's weights sum to almost 100. They may be percentages with a typo. */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(
                         proxy -> proxy.groups()
-                                .filter(group -> group.targets().stream() // a source's weight is not its share
+                                .filter(group -> group.targets().stream() // SRV or file weights are not shares
                                         .allMatch(target -> TargetSource.of(target.destination())
                                                 .isEmpty()))
                                 .map(group -> group.targets().stream()
@@ -117,7 +117,7 @@ public final class IneffectiveSettings {
     private void poolKeys(String path, Proxy proxy) {
         boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
         if (proxy.groups().flatMap(group -> group.options().values().stream()).noneMatch(TargetOptions::backup)) {
-            // The priorities of SRV records can make backups.
+            // An SRV record can make a target a backup through its priority, even without :backup.
             if (proxy.names()
                     .flatMap(name -> TargetSource.of(name).stream())
                     .noneMatch(source -> source.kind() == TargetSource.Kind.SRV)) {

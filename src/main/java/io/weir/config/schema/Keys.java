@@ -81,12 +81,12 @@ public final class Keys<R> {
         return section.refuse(name, message);
     }
 
-    /** Reports unknown keys. Calling this early lists them before any errors about conflicting values. */
+    /** Reports unknown keys. Call this early to report them before any errors about conflicting values. */
     public void close() {
         section.close();
     }
 
-    /** Declares one key. Each method's {@code value} argument is the record's getter, used to write the key out. */
+    /** Declares one key. In each method, {@code value} is the getter that supplies the key's value for output. */
     public final class Declaration {
 
         private final String name;

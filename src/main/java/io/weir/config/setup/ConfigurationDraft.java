@@ -67,7 +67,7 @@ final class ConfigurationDraft {
         return String.join("\n\n  ", proxies);
     }
 
-    /** Returns the keys for the forwarding mode. With VRRP, the NAT source is a VIP by default, so it fails over. */
+    /** Returns the keys for the forwarding mode. With VRRP, the default NAT source is a VIP, which fails over. */
     private static String forwarding(SetupRequest request, InterfacePlacement place, IpAddress vip) {
         if (request.mode() == Mode.DSR) {
             return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");

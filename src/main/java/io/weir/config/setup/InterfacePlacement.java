@@ -138,7 +138,7 @@ record InterfacePlacement(
         return sources;
     }
 
-    /** Places a source address by the route to it. Some clouds give each host a /32, so no subnet contains it. */
+    /** Finds a source address's interface by a route lookup. Needed in clouds that give each host only a /32. */
     private static Optional<Held> routedByHook(IpAddress source, SetupRequest request, Network network) {
         return request.cloud()
                 .addressHook()

@@ -99,9 +99,9 @@ public final class Setup {
 
     /**
      * Returns the addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev INTERFACE}.
-     * These are the VIPs and source addresses that lie in one of the host's subnets, but that the host does not have.
+     * These are the VIPs and source addresses that are in a local subnet but not yet configured on this host.
      *
-     * @param added the addresses that the service has added since an earlier setup; these count as missing too
+     * @param added the addresses that the service already adds. They are returned even if the host has them
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

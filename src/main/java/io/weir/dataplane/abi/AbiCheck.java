@@ -21,7 +21,7 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    /** The ABI's hash. It omits enum service_flag: a new flag is compatible, as older versions ignore unknown flags. */
+    /** The ABI's hash. It omits enum service_flag, because older versions ignore unknown flags and stay compatible. */
     private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)

@@ -98,7 +98,7 @@ public final class FlowAbi {
         private CheckKey() {}
     }
 
-    /** A health check for direct server return. Its packets go to the target, but are addressed to the VIP. */
+    /** A health check for direct server return. Its packets go to the target, with the VIP as destination IP. */
     public static final class Check {
         public static final Layout LAYOUT = Layout.of("check");
         public static final Field VIP = LAYOUT.field("vip");

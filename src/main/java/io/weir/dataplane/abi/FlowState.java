@@ -29,7 +29,10 @@ public enum FlowState {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /** Whether the flow may be evicted. GUEST flows count as half open, as there was no room to confirm them. */
+    /**
+     * Whether the flow is half open, and so may be evicted. This includes GUEST flows, which were ready to become
+     * established when the table had no room for another established flow.
+     */
     public boolean isHalfOpen() {
         return switch (this) {
             case SYN_SENT,

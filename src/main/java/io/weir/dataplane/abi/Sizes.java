@@ -54,14 +54,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the index of NAT source ports. The index is resized only with the flow table, so
-     * its size depends on nothing else. The minimum size has room for the TIME-WAIT ports of a busy target.
+     * Returns the number of buckets in the index of NAT source ports. It depends only on the size of the flow table, as
+     * both are always resized together. The minimum has room for the TIME-WAIT ports of a busy target.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** The flow count above which new UDP and DSR flows stay evictable, as their client address may be forged. */
+    /** Above this number of flows, new UDP and DSR flows may be evicted, because their source may be spoofed. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

@@ -168,7 +168,7 @@ public final class StoredFlow {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
-    /** Returns how an SNI-routed flow translates TCP sequence numbers. Empty for other flows ({@code scales} is 0). */
+    /** Returns an SNI-routed flow's TCP sequence number translation. Empty for other flows, whose scales are 0. */
     public static Optional<Flow.Splice> splice(int offset, int scales) {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }

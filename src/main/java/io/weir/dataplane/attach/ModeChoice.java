@@ -47,7 +47,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // On lo, Weir may have requested TC by itself, so do not report the mode as "set by :xdp-mode".
+        // Weir itself may request TC for the loopback interface, so do not report "set by :xdp-mode" as the reason.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

@@ -26,8 +26,9 @@ public final class PacketDelayLoop {
 
     public enum Use {
         /**
-         * Holds IP fragments until the first fragment arrives, and TCP segments that wait for a PROXY header. The rate
-         * balances delay against CPU time (about 2 µs per pass). See {@code bpf/output/fragment_queue.h}.
+         * Holds IP fragments until the first fragment arrives, and TCP segments that wait for a PROXY header. More
+         * passes per second shorten the delay, but each pass costs about 2 µs of CPU time. See
+         * {@code bpf/output/fragment_queue.h}.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,

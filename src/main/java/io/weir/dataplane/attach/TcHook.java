@@ -47,8 +47,8 @@ public final class TcHook {
         this.pins = pins;
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        // Earlier versions chose by the kernel's version number, and so attached filters on kernels with a backported
-        // TCX. Keep using filters until the next detach: next to a link, the old filter would process packets too.
+        // Earlier Weir versions did not detect a backported TCX, and attached filters instead. If such filters exist,
+        // keep using filters until the next detach. Otherwise both the old filter and the new link would run.
         this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
     }
 
@@ -57,7 +57,7 @@ public final class TcHook {
                 .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
-    /** Returns the interfaces that may have Weir's clsact filter. Unlike a TCX link, a filter has no pin to list. */
+    /** Returns the interfaces that may have Weir's clsact filter. Filters have no pins that could be listed. */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
     }

@@ -30,7 +30,7 @@ public final class FlowTotals {
         return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
     }
 
-    /** Adds {@code recent} to the map's counts. It is the value of flow.recent_totals, see bpf/flow/totals.h. */
+    /** Returns the counts in the map plus {@code recent}, the flow's recent_totals field. See bpf/flow/totals.h. */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());
         if (!totals.lookup(key, counted)) {

@@ -61,8 +61,9 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target. This needs a table scan, whose result is reused
-     * for a second. If the result is too old and {@link #PAUSE} forbids a new scan, returns the count for all proxies.
+     * Returns the number of half-open flows from one proxy to a target. The number comes from a table scan, which is
+     * cached for a second. If the cache has expired but the {@link #PAUSE} between scans has not, returns the count for
+     * all proxies instead.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {

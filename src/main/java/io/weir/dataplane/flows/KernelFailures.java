@@ -86,7 +86,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         return found;
     }
 
-    /** Whether the flow is in a handshake that fails if it times out. Mirrors has_failed() in weir_expire.bpf.c. */
+    /** Whether a timeout of this flow would count as a failed handshake. Mirrors has_failed() in weir_expire.bpf.c. */
     private static boolean isWaiting(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0

@@ -25,8 +25,8 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The BPF map {@code persistence}, which remembers each client's server. Java may overwrite a server that the data path
- * has just stored. This repairs itself: the periodic scan of the flow table stores the server of each flow again.
+ * The BPF map {@code persistence}, which remembers each client's server. A write from Java can overwrite an entry that
+ * the data path has just stored. The periodic scan of the flow table repairs this by storing each flow's server again.
  *
  * @param clock the BPF clock, in jiffies
  */

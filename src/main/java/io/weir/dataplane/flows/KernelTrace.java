@@ -59,7 +59,7 @@ final class KernelTrace implements Inspection.Trace {
         this.names = names;
         settings.traceUntil(0); // a process that was killed may have left its trace running
         ring.consume(_ -> {}, Integer.MAX_VALUE);
-        // An earlier trace may have used up this second's packet budget.
+        // Reset the rate limit for traced packets, because an earlier trace may have used up this second's quota.
         maps.apply(MapShape.BUDGETS).put(DiagnosisAbi.BUDGET_TRACE, MemorySegment.ofArray(new long[1]));
         this.omittedBefore = counters.omitted(DiagnosisAbi.BUDGET_TRACE);
         write(filter, maps.apply(MapShape.TRACE_FILTERS));

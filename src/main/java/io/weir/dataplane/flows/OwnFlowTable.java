@@ -49,7 +49,7 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // A resize replaces the flow map, but must not change the table's id. So derive the id from the targets map.
+        // The flow table's id must survive a resize, which replaces the flow map. So use the id of the targets map.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 

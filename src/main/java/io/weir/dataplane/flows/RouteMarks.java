@@ -74,7 +74,7 @@ public final class RouteMarks {
         }
     }
 
-    /** Finds a flow's copy in {@code table}. Compares TCP sequence offsets to rule out a newer flow on that port. */
+    /** Finds a flow's copy in {@code table}. The TCP sequence offset must match, as the port may have been reused. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));

@@ -79,12 +79,12 @@ public final class ShadowTable implements Shadows {
         table.owners().forEach(table::forget);
     }
 
-    /** Sets the receiver of stored replicas whose target or proxy is unknown. Call this before replication starts. */
+    /** Sets the callback for replicas that have an unknown target or proxy. Call this before replication starts. */
     public void reportUnknown(Consumer<List<FlowRecord>> receiver) {
         unknownFlows = receiver;
     }
 
-    /** Scans the table, and returns those of these targets that a replica uses. Thread-safe. */
+    /** Returns the subset of {@code targets} that replicated flows use. Scans the flow table. Thread-safe. */
     public Set<Endpoint> usedAmong(Set<Endpoint> targets) {
         Set<Endpoint> unused = new HashSet<>(targets);
         if (!targets.isEmpty() && size() > 0) {

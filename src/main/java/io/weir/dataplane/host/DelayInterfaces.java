@@ -52,7 +52,7 @@ public enum DelayInterfaces {
         return NetworkInterfaces.index(name).orElse(0);
     }
 
-    /** Whether this data path could have written the entry, which means that it names one of these veth pairs. */
+    /** Validates a recorded entry: it must name one of this data path's veth pairs. */
     static boolean isPossible(HostRecord record, HostRecord.Entry entry) {
         return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
     }

@@ -46,7 +46,7 @@ public final class MapSets {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** Returns the directory of pinned maps that match this build's ABI. During a migration, it is the new one. */
+    /** Returns the directory of pinned maps with this build's ABI. During a migration, prefers {@code HASH_next}. */
     public Optional<Path> own() {
         return Optional.of(next())
                 .filter(Files::isDirectory)

@@ -31,7 +31,10 @@ public final class Sysctls {
     private static final String RESERVED_PORTS = "ipv4/ip_local_reserved_ports";
     private static final Path OWN_ROOT = Path.of("/proc/sys/net");
 
-    /** A container's /proc/sys is read-only and runtimes refuse mounts below it, so the host's is mounted here. */
+    /**
+     * Where the host's /proc/sys/net is mounted in a container. The container's own /proc/sys is read-only, and
+     * container runtimes refuse mounts below it.
+     */
     private static final Path MOUNTED_ROOT = Path.of("/host/proc/sys/net");
 
     private static final Path ROOT = root(MOUNTED_ROOT);
@@ -288,7 +291,7 @@ public final class Sysctls {
     }
 
     static DataplaneException refused(Path root, String path, IOException cause) {
-        // Java has no exception type for EROFS, but it has subclasses for a missing file and for denied access.
+        // Java reports EROFS as a plain FileSystemException. Its subclasses stand for other errors, such as ENOENT.
         boolean mayBeReadOnly = cause.getClass() == FileSystemException.class && root.equals(OWN_ROOT);
         String advice = mayBeReadOnly ? "; in a container, add --volume " + OWN_ROOT + ":" + MOUNTED_ROOT : "";
         return new DataplaneException(

@@ -92,8 +92,8 @@ public final class HostTables {
     }
 
     /**
-     * Whether XDP redirects to the NIC are suspended. The BPF program {@code weir_lost} clears LINK_REDIRECT in the map
-     * when the NIC refuses a frame.
+     * Whether XDP redirects to the NIC are suspended. A suspension begins when this method finds the NIC's
+     * LINK_REDIRECT flag cleared. The BPF program {@code weir_lost} clears the flag when the NIC refuses a frame.
      */
     private boolean isRefusing(int index) {
         long now = System.nanoTime();

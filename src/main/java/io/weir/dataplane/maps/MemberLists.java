@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /** For every 16 slots of a Maglev table, its list of targets has room for one entry. */
+    /** A Maglev table's list of targets has room for one entry per 16 slots of the table. */
     private static final int SHARE = 16;
 
     /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */

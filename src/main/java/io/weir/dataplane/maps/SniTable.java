@@ -48,8 +48,8 @@ final class SniTable {
     }
 
     /**
-     * Makes the next change of an SNI route delete the counters of removed proxies. One pass is enough, because a
-     * configuration change removes all of its listeners before it removes any route.
+     * Notes that a listener was removed, so that the next SNI route change deletes the counters of removed proxies. One
+     * cleanup is enough, because a configuration change removes all listeners before any route.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;

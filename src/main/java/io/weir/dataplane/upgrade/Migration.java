@@ -27,8 +27,8 @@ import java.util.function.Predicate;
  * directly. It sends commands to the new BPF programs, which insert and count the flows.
  *
  * <p>A first pass copies everything. Then the new programs replace the old ones (the "switch"). A second pass copies
- * the flows that began or closed in the meantime. It skips older established flows, so that it does not revive any that
- * have ended since the switch. The copy of a busy flow may therefore miss its last second of updates.
+ * the flows that began or closed in the meantime. That pass skips older established flows, so as not to revive any that
+ * ended after the switch. The copy of a busy flow may therefore miss its last second of updates.
  *
  * <p>Expiry is paused during the copy, except in old maps of another version (see {@link #closeEnded}).
  */
@@ -200,7 +200,7 @@ final class Migration {
         batch.run();
     }
 
-    /** Returns a running clock in jiffies. One timestamp would go stale, because copying the flows takes seconds. */
+    /** Returns a clock in jiffies. A single timestamp is not enough, because copying the flows takes seconds. */
     private LongSupplier clock() {
         long began = commands.now();
         long read = System.nanoTime();
@@ -210,8 +210,8 @@ final class Migration {
 
     /**
      * Closes each copied flow whose original has since expired in the old maps. Call {@link #complete} on all
-     * migrations first. Does nothing if the new flow table was already in use before the copy: the flows that began in
-     * that table have no original, so they would look expired.
+     * migrations first. Does nothing if the new flow table was in use before the copy. Flows that began in that table
+     * have no original, and would be mistaken for expired flows.
      *
      * @param earlier one migration per old set of maps; an interrupted upgrade leaves flows in several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies

@@ -45,8 +45,8 @@ import java.util.stream.Stream;
  * </pre>
  *
  * If the process is killed after any step, the attached programs keep forwarding. The next start sees from the
- * directory names of the {@link MapSets} how far the takeover got. If it stopped before ANNOUNCED, the new set is
- * removed. If it stopped after RETIRED, the old sets are removed. In between, the flows of both sets are merged.
+ * directory names of the {@link MapSets} how far the takeover got. If the takeover stopped before ANNOUNCED, the new
+ * set is removed. If it stopped after RETIRED, the old sets are removed. Otherwise the flows of both sets are merged.
  *
  * <p>Flow expiry is paused until RETIRED or a timeout, so that no flow expires in both sets and is counted twice.
  * A flow established just after COPIED is missing from the new set until COMPLETED. If the flow's listener has a
@@ -54,7 +54,7 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /** Flows are copied in two passes. The second one looks back this much extra, because the BPF clock lags. */
+    /** The second copy pass also covers this many seconds before the first pass, because the BPF clock lags. */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);

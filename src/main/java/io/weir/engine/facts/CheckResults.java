@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * The results of this node's own health checks, and the health reports of the cluster. A target's health is taken from
  * the first of these sources that is available:
  * <ol>
- * <li>the health that an operator has broadcast to all nodes, until a check sees the target's health change
+ * <li>the health that an operator has broadcast to all nodes, until a check detects a change of health
  * <li>a peer's report of a failure, until this node has checked again
  * <li>this node's own result
  * <li>a peer's report, if this node does not check the target at all
@@ -102,8 +102,8 @@ public record CheckResults(
     }
 
     /**
-     * Whether this node may leave a target's health checks to its peers. It may if it considers the target healthy and
-     * no peer reports a failed check.
+     * Whether this node may leave a target's health checks to its peers. True if this node considers the target healthy
+     * and no peer reports a failed check.
      */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
