@@ -12,7 +12,7 @@ final class BucketRequests {
     /** The hash buckets that contain a flow whose target is not configured on this node. */
     private final BitSet unknown = new BitSet();
 
-    /** The hash buckets with a peer's flow that did not fit into the table. They are retried when there is room. */
+    /** The hash buckets with a flow that did not fit into the replica table. Requested again when there is room. */
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
@@ -121,7 +121,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** Returns the local buckets to resend to the peer, and forgets them. Empty until {@link #contested} is due. */
+    /** Returns and clears the local buckets of flows that both nodes claim. Empty until their retry is due. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

@@ -99,7 +99,7 @@ final class FlowExchange {
 
     /**
      * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs arrive out of order, so the flow
-     * may already have been reported as closed. Nothing is sent then, because the peers would recreate the flow.
+     * may already have been reported as closed. In that case nothing is sent, or the peers would recreate the flow.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (carried.flows().containsAsIs(carried.flows().of(flow))) {
@@ -121,8 +121,8 @@ final class FlowExchange {
     }
 
     /**
-     * If this flow reuses the addresses and ports of an earlier flow, closes the earlier flow on some peers: those
-     * whose Weir version is too old to store the new flow. They would otherwise keep the earlier flow.
+     * Handles a flow that reuses the addresses and ports of an earlier flow. A peer whose Weir version cannot store the
+     * new flow would keep the earlier one, so this method sends that peer a close event.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {

@@ -36,7 +36,7 @@ final class FlowFingerprint {
                         flow.vip().address())
                 & ~REST;
         Endpoint target = flow.target();
-        // Mix in the identity, so that the XOR of a bucket's fingerprints changes if two flows swap targets.
+        // Include the identity. Without it, a bucket's XOR checksum would not change if two flows swapped targets.
         long destination =
                 mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
         long both = identity | destination;

@@ -12,10 +12,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Takes over (claims) the flows of a node that has gone, called the owner. The remaining nodes divide the flows by
- * rendezvous hashing, and each claims its share. If the owner is dead, they do so at once. If it shut down cleanly, or
- * was missing when this process started, it may still be forwarding or may return. In these cases, they first wait for
- * the period {@link Replication#ABSENCE}.
+ * Takes over (claims) the flows of a node that is gone, called the owner. The remaining nodes divide the flows by
+ * rendezvous hashing, and each claims its share. A dead owner's flows are claimed at once. An owner that shut down
+ * cleanly, or was missing when this process started, may still be forwarding or may return. Its flows are therefore
+ * claimed only after the delay {@link Replication#ABSENCE}.
  *
  * <p>After a further wait, each node claims all flows that nobody has claimed. That way, no flow is lost even if the
  * nodes had different views of the cluster.
@@ -69,7 +69,7 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                claim(other, survivors); // "other" left earlier, and the dead node had a share of its flows
+                claim(other, survivors); // the dead node had a share of the flows of "other", so divide them again
             }
         });
     }

@@ -20,9 +20,9 @@ import java.util.function.Predicate;
  * Tracks the flows that one peer ({@code owner}) reports, and stores replicas of them in this node's kernel. The code
  * calls a replica a "shadow". Times are in nanoseconds.
  *
- * <p>Two nodes may both forward the same flow. To decide which one keeps it, they compare the flow's idle times in
- * whole seconds, at growing intervals. The node whose idle time is longer by {@link #MARGIN} gives the flow up. If the
- * peer closes a flow that this node still forwards, this node resends the flow to the peer.
+ * <p>Two nodes may both forward the same flow. They then compare how long the flow has been idle on each node, in whole
+ * seconds, and repeat this at growing intervals. A node gives the flow up once its idle time is longer by
+ * {@link #MARGIN}. If the peer closes a flow that this node still forwards, this node resends the flow to the peer.
  *
  * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table. The
  * number of hashes is limited to twice the table's capacity. A peer that exceeds this limit counts as out of sync. Its
@@ -109,7 +109,7 @@ final class ReplicatedFlows {
         unreported = false;
     }
 
-    /** Removes the replicas of a peer that has disabled replication, except flows that another peer also reports. */
+    /** Removes the replicas of a peer that has disabled replication. Keeps those that another peer also reports. */
     void sharingStopped() {
         flows.clear();
         requests = new BucketRequests();
@@ -184,7 +184,7 @@ final class ReplicatedFlows {
     /**
      * Cleans up the replicas of flows that this peer no longer reports. Normally such a flow has ended, and its replica
      * is removed. There are two exceptions. If another peer reports the flow, the replica is reassigned to that peer.
-     * Failing that, if this peer has lost its flow table, the flow may still be open, so this node takes it over.
+     * Otherwise, if this peer has lost its flow table, the flow may still be open, so this node takes it over.
      *
      * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
      * not know which replicas the other nodes hold.
@@ -272,8 +272,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the change that precedes the close event {@code changes[index]}, if that change reports a FIN or an RST.
-     * {@link #apply} skips all but the last change of a flow, so this node would miss the flag and keep its flow open.
+     * Applies a FIN or RST that was reported just before the flow's close event, {@code changes[index]}. {@link #apply}
+     * uses only a flow's last change, so this node would otherwise miss the flag and keep its own flow open.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -342,7 +342,7 @@ final class ReplicatedFlows {
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
         // kept() lists the flows that both nodes forward. Request them again later, to decide which node gives them up.
-        // Skip flows for which the peer's Weir version cannot store a replica: the peer would never give those up.
+        // Skip the flows that the peer's Weir version cannot store as replicas. The peer would never give those up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

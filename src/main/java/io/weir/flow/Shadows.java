@@ -14,10 +14,10 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Stores replicas of a peer's flows. The table may already have a flow with the same addresses and ports. If its
-     * target or TCP sequence offset differs, it is a different connection, and the newer connection is kept.
+     * Stores replicas of a peer's flows. The table may already have a flow with the same addresses and ports. If the
+     * two flows differ in target or TCP sequence offset, they are different connections, and the newer one is kept.
      *
-     * <p>Otherwise it is the same connection. An existing replica is replaced, even if another peer owns it. A flow
+     * <p>Otherwise they are the same connection. An existing replica is replaced, even if another peer owns it. A flow
      * that this node forwards itself becomes a replica, except in these cases:
      * <ul>
      * <li>This node's last packet is under two seconds old, or is newer than the peer's last packet.

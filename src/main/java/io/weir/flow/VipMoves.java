@@ -65,7 +65,7 @@ final class VipMoves {
         }
     }
 
-    /** Whether to take over the flow. Closed flows are left out, because both nodes would log them. */
+    /** Whether to take over the flow. A closed flow is skipped, or both the old and the new node would log it. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

@@ -19,7 +19,7 @@ public final class LibbpfLibrary {
         return load(System.getProperty("weir.libbpf"));
     }
 
-    /** A package never falls back to the system's library, which may be too old. */
+    /** If a bundled copy is named but fails to load, the system's library is not tried, because it may be too old. */
     static SymbolLookup load(@Nullable String bundled) {
         String library = bundled == null ? SYSTEM_LIBRARY : bundled;
         try {

@@ -243,15 +243,18 @@ public sealed interface Event {
         }
     }
 
-    /** The targets of every source that has a list, keyed by the source's text, such as {@code file:web.json}. */
+    /** The targets that service discovery has found, keyed by their source, such as {@code file:web.json}. */
     record Discovered(Map<String, Listing> sources) implements Fact {}
 
-    /** Targets of the peers' TCP connections that have no index on this node. A takeover needs that index. */
+    /**
+     * Lists the targets that replicated TCP connections use, but that have no index in this node's BPF target map. This
+     * node can take over such a connection only after the target has an index.
+     */
     record ReplicasStored(Set<Endpoint> targets) implements Fact {
 
         public static final ReplicasStored NONE = new ReplicasStored(Set.of());
 
-        /** The target map has no room for more. */
+        /** The capacity of the BPF target map. */
         private static final int MAX_TARGETS = 16_384;
 
         public ReplicasStored {

@@ -31,8 +31,8 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // An empty change means that the target's checks have stopped, so drop its result. But keep UNKNOWN: it may
-            // mean that the target has since been added again, and is waiting for its first check.
+            // An empty change means that the target is no longer checked, so drop its result. Keep the status UNKNOWN,
+            // because the target may have been added again and be waiting for its first check.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -123,8 +123,8 @@ final class HealthFold {
     }
 
     /**
-     * Applies new lists of discovered targets. A target that joins a checked proxy waits for its first check, and then
-     * starts slowly. That includes a target that returns, because its address may now belong to another server.
+     * Applies new lists of discovered targets. If the proxy has health checks, a new target waits for its first check
+     * and then begins slow start. A returning target counts as new, because another server may now have its address.
      */
     static State discovered(State state, Map<String, Listing> sources, long now) {
         State next = state.with(state.observed().withSources(sources));
@@ -173,7 +173,7 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is certainly down. A peer's report does not count while this node has yet to verify it.
+     * Whether the target is certainly down. A peer's failure report counts only after this node has verified it.
      * Otherwise a false report would trigger a needless slow start at the next passing check.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {

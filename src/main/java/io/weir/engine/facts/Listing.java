@@ -17,7 +17,7 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
 
     public static final Listing EMPTY = new Listing(List.of(), Set.of());
 
-    /** The weight of a target whose source specifies none. A source with this weight does not scale its targets. */
+    /** The default weight of a discovered target. It also stands for 100 % in {@link Member#asTarget}. */
     public static final int DEFAULT_WEIGHT = 100;
 
     public Listing {
@@ -31,7 +31,7 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
-        /** Returns this member as a target. The weight of the source's own entry scales its weight, in percent. */
+        /** Returns this member as a target. Its weight is multiplied by {@code source.weight()}, a percentage. */
         public Target asTarget(Target source) {
             long scaled = Math.ceilDiv((long) weight * source.weight(), DEFAULT_WEIGHT);
             return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());

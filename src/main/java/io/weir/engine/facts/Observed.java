@@ -20,7 +20,7 @@ import java.util.Set;
  * @param paths the interface that leads to each target
  * @param names the addresses of host names
  * @param former each name's earlier addresses. Weir keeps their health and drain state, in case DNS returns them again
- * @param sources the discovered targets, by the text of their source
+ * @param sources the discovered targets, keyed by their source, such as {@code file:web.json}
  */
 public record Observed(
         Optional<Map<String, Event.Link>> links,
@@ -50,7 +50,7 @@ public record Observed(
         return new Observed(links, paths, names, former, other);
     }
 
-    /** Returns the targets that a destination's source lists; none for an address or a host name. */
+    /** Returns the discovered targets of a destination. Empty if the destination is an address or a host name. */
     public Listing listing(Destination destination) {
         return destination instanceof Destination.Named named
                 ? sources.getOrDefault(named.host(), Listing.EMPTY)

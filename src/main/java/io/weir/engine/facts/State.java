@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 
 /**
  * The engine's complete state. After a restart, the configuration and the interfaces are absent until they are read.
- * Absent means unknown rather than none, so the engine keeps the forwarding that the previous process set up.
+ * Until then, the engine keeps the forwarding that the previous process set up.
  *
  * @param desired the configuration, including all runtime changes
  * @param overrides the interfaces that the operator attached (true) or detached (false)
@@ -209,7 +209,7 @@ public record State(
                 steering);
     }
 
-    /** Lists all targets that keep their runtime state; empty until the configuration is known. */
+    /** Lists all targets, including the former addresses of host names; empty until the configuration is known. */
     public Optional<Set<ProxyTarget>> configuredTargets() {
         return desired.map(known -> ConfiguredTargets.of(known, observed));
     }

@@ -38,7 +38,7 @@ public final class TargetEndpoints {
                 .toList();
     }
 
-    /** Returns the endpoints to which a proxy's host names and sources resolved earlier. They may return. */
+    /** Returns a proxy's former endpoints, which DNS or service discovery no longer lists but may list again. */
     static Stream<Endpoint> former(Proxy proxy, Observed observed) {
         return observed.former().isEmpty() && observed.sources().isEmpty()
                 ? Stream.of()

@@ -216,7 +216,7 @@ final class TargetFold {
         }
     }
 
-    /** Throws if all proxies that have the target have refused the command. */
+    /** Throws if the command was refused in every proxy that uses the target. */
     private static void requireAny(List<ProxyTarget> targets, List<String> refusals) {
         if (refusals.size() == targets.size()) {
             throw new RefusedException(Reason.NOT_NOW, String.join("; ", refusals));

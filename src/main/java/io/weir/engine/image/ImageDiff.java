@@ -67,7 +67,7 @@ public final class ImageDiff {
                 Write.PutSlots::new);
         puts(installed.groups(), image.groups(), GROUPS, Write.PutGroup::new);
         Set<Integer> next = groupsOfNewUsers();
-        // A group may have lost its IPv4 or IPv6 Maglev table. Clear it before a new listener or route uses the group.
+        // Remove a group's obsolete IPv4 or IPv6 Maglev table before a new listener or route uses the group.
         removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> next.contains(key.group()));
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {

@@ -45,7 +45,10 @@ public record ServiceOptions(
      */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The wait for a ClientHello if a timeout rejects the client. It is long because browsers preconnect. */
+    /**
+     * The default wait for a ClientHello if the client is rejected on timeout. The wait is long, because browsers open
+     * connections before they need them.
+     */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
     /** Mirrors {@code enum service_flag} in bit order. Add flags only at the end, as maps outlive an upgrade. */

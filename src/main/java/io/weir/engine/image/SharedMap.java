@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable map that is split into 1,024 pieces by hash. A modified copy shares all unchanged pieces with the
- * original. The cost of making such a copy, or of comparing it with the original, grows only with the change.
+ * original. Copying and comparing therefore take time only for the pieces that have changed.
  */
 public final class SharedMap<K, V> extends AbstractMap<K, V> {
 

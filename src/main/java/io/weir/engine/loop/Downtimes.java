@@ -44,7 +44,7 @@ final class Downtimes {
         return new Downtime(period.isDown(), period.totalMs(now), Optional.of(now - period.changedAt()));
     }
 
-    /** Compares the immutable parts of the two states by identity, so that unrelated changes cost nothing. */
+    /** Records which targets went down or came up. Compares by identity, to skip unrelated state changes cheaply. */
     void update(State before, State after) {
         Conditions earlier = before.conditions();
         Conditions conditions = after.conditions();
@@ -55,7 +55,7 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Listing all targets is expensive, and a target with a check result is certainly still configured.
+        // Avoid the cost of listing all targets if possible: a target with a check result cannot have been removed.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.configuredTargets().ifPresent(periods.keySet()::retainAll);
         }

@@ -92,8 +92,8 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Waits for a snapshot that is newer than the given generation, and returns the latest snapshot. The result may not
-     * be newer if the timeout expires or the engine is closed.
+     * Waits for a snapshot that is newer than the given generation, and returns the latest snapshot. If the timeout
+     * expires or the engine is closed, the result can still have the given generation.
      */
     public Snapshot awaitAfter(long generation, Duration timeout) throws InterruptedException {
         return publisher.awaitAfter(generation, timeout);

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach, or a failed detach if {@code wanted} is empty. The backoff delays only identical retries. */
+    /** A failed attach, or a failed detach if {@code wanted} is empty. The backoff ends if {@code wanted} changes. */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -48,8 +48,8 @@ final class Installer {
     }
 
     /**
-     * Refuses to add a proxy's first SNI route if the kernel cannot load the SNI programs. The proxy would stop
-     * accepting connections. The configuration at startup is not checked, because refusing it would stop every proxy.
+     * Refuses a proxy's first SNI route if the kernel cannot load the SNI programs, because the proxy would then accept
+     * no connections. The configuration at startup is not checked, because refusing it would stop every proxy.
      *
      * @throws RefusedException if the change is refused
      */

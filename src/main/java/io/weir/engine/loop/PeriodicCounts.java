@@ -155,8 +155,8 @@ final class PeriodicCounts {
 
     /**
      * Counts the connections that have an outdated proxy id, by target index. A proxy gets a new id when its listener
-     * changes, but its connections keep the old id. Such a connection could belong to any proxy, so every drain of its
-     * target must wait for it.
+     * changes, but its connections keep the old id. The old id no longer identifies the proxy, so a drain of the target
+     * in any proxy must wait for these connections.
      */
     private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));

@@ -46,7 +46,7 @@ final class Reconciliation {
     /** Whether the network has changed and the data path's cached next hops have not been invalidated yet. */
     private boolean networkChanged;
 
-    /** The targets of replicas that the next plan must give an index. */
+    /** The targets that replicated flows use. The next update of the BPF maps must give each of them an index. */
     private Event.ReplicasStored replicas = Event.ReplicasStored.NONE;
 
     private long countsAt = Long.MAX_VALUE;
@@ -85,7 +85,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // a command may depend on events that were queued just before it, so apply them
+            if (!late.isEmpty()) { // apply newly queued events first, because a command may depend on them
                 sendToPeers();
                 fold(late, now);
             }
@@ -111,8 +111,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies events to the state. Events from peers come first. The second {@code begin()} then resets the tracking of
-     * changes, so that the peers' own changes are not sent back to them.
+     * Applies events to the state. Events from peers are applied first. The second {@code begin()} excludes the
+     * resulting changes from the next update to the peers, so that they are not echoed back.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -177,7 +177,7 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            // Free idle targets only in the first batch. After that batch, they may be in use again.
+            // Free the indices of idle targets only in the first batch, whose commands may put them back into use.
             Set<Integer> first = idle;
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);

@@ -107,8 +107,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether a source has removed the target. Such a target must get no health notices: the engine keeps its state for
-     * a while, and a peer that stops checking it withdraws its failure by reporting it as healthy.
+     * Whether service discovery has removed the target. The engine keeps such a target's state for a while, but must
+     * publish no health notices for it. They could be false: a peer that stops checking a target reports it as healthy.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

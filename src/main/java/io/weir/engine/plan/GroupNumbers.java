@@ -20,8 +20,8 @@ import java.util.TreeMap;
 /**
  * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number.
  *
- * <p>If all users of a group switch to the same new group, the new group inherits the number, so one map write updates
- * them all. If only some users switch, the new group gets a new number, so that the other users keep their targets.
+ * <p>If all listeners and routes of a group switch to the same new group, the new group inherits the number. One map
+ * write then updates them all. If only some switch, the new group gets a new number, so the others keep their targets.
  */
 final class GroupNumbers {
 

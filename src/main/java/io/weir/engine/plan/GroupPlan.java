@@ -36,7 +36,7 @@ import java.util.stream.IntStream;
  * The effective weights of a group's targets, and the Maglev tables that they need.
  *
  * @param targets the targets in configuration order, with one entry for each address of a host name
- * @param backups the discovered targets that are backups by their priority
+ * @param backups the discovered targets whose SRV priority makes them backups
  */
 record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand v4, TableDemand v6) {
 
@@ -74,7 +74,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     /** One address of a target, with the inputs from which its effective weight is computed. */
     private record Place(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
 
-    /** A configured or discovered target. A configured host name is one server, with all of its addresses. */
+    /** A configured or discovered target. A host name counts as one server, even if it has several addresses. */
     private record Server(Target target, List<Endpoint> endpoints, int tier) {}
 
     static GroupPlan of(Group group, Proxy proxy, WeightInputs weighing, TableOrder order, State state) {
@@ -129,7 +129,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 demand(planned, clientFamily, servingFamily(planned, Family.V6, weighing), order));
     }
 
-    /** Returns the servers that an entry of a group stands for, sorted by tier. The list is never empty. */
+    /** Returns the servers discovered for a configured target, sorted by tier, or else the target itself. */
     private static List<Server> servers(Target entry, Observed observed) {
         List<Listing.Member> members = observed.listing(entry.destination()).members();
         return members.isEmpty()

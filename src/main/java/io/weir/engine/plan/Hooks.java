@@ -84,7 +84,7 @@ public final class Hooks {
         if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // Peers cannot reach a target on 127.0.0.1 or ::1, so it needs lo only for IPv4/IPv6 translation.
+        // Peers have no flows to a target on this host's 127.0.0.1 or ::1, so only IPv4/IPv6 translation needs lo.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);

@@ -41,7 +41,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether the BPF maps ({@code installed}) match this plan. If they do, the plan knows every ID in them. */
+    /** Whether the BPF maps ({@code installed}) match this plan, and therefore contain no id unknown to the plan. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

@@ -76,7 +76,7 @@ final class ListenerPorts {
         }
     }
 
-    /** Adds the targets that no group has. They may have connections of any listener, taken over from a peer. */
+    /** Adds the targets that are in no group, because a flow taken over from a peer may use them on any listener. */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
         previousTargets.taken().stream()
@@ -123,7 +123,7 @@ final class ListenerPorts {
 
     /**
      * Rebuilds the listeners' port ranges after a restart. The BPF maps store flags per port, so adjacent ports with
-     * equal flags are merged into one range. A range can start only in a block of ports that {@link #ranges} marked.
+     * equal flags are merged into one range. Merging starts only in the 1,024-port blocks that {@link #ranges} marked.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

@@ -26,10 +26,10 @@ import java.util.stream.Stream;
  * External changes since the BPF maps were last updated. Only the proxies that they affect are recomputed.
  *
  * @param links the added, removed and changed interfaces
- * @param hosts the host names and sources whose addresses have changed
+ * @param hosts the host names and service discovery sources whose addresses have changed
  * @param targets the targets whose weights have changed
  * @param balancing whether the global algorithm has changed
- * @param sources whether the global source addresses have changed
+ * @param sources whether the global source NAT addresses have changed
  */
 public record ObservedChanges(
         Set<String> links, Set<String> hosts, Set<ProxyTarget> targets, boolean balancing, boolean sources) {

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 
 /**
  * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while its listener is in the maps. If the
- * listener changes, the proxy gets a new id, because the old listener needs the routes under the old id until it is
- * removed. If a proxy's interface disappears and returns, the proxy gets its old id back, provided the id is free.
+ * listener changes, the proxy gets a new id. Routes are keyed by proxy id, and the old listener needs its routes until
+ * it is removed. If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
  */
 final class ProxyNumbers {
 

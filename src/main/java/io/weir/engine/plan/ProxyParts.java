@@ -239,7 +239,7 @@ final class ProxyParts {
         }
 
         /**
-         * @param same whether {@code served} is unchanged since the previous plan, {@code last}
+         * @param same whether {@code served} had the same value when {@code last}, the previous result, was computed
          * @param served whether a listener or route uses the group; an unused group gets no Maglev tables
          */
         private GroupPart group(

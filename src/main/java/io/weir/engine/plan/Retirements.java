@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
- * Flows do not store their interface. A flow is assumed to use a retiring interface if it began before the last
- * listener was removed, and belongs to a proxy that once listened there or has been deleted.
+ * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections. Flows
+ * do not store their interface, so a flow is assumed to use a retiring interface if two conditions hold. First, the
+ * flow began before the last listener was removed. Second, its proxy once listened there or has been deleted.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index

@@ -29,7 +29,7 @@ public final class ReuseDelay {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /** Returns the target indices whose reuse delay is over. Each must still wait until no flow refers to it. */
+    /** Returns the target indices whose reuse delay is over. An index is reused only once no flow refers to it. */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();

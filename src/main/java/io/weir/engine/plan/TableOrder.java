@@ -7,6 +7,6 @@ public enum TableOrder {
     BY_ENDPOINT,
     /** Maglev hashing of the targets' addresses without ports, so that a client gets the same host in all groups. */
     BY_HOST,
-    /** Weighted round robin. Least connections also uses this order, because it follows the weights exactly. */
+    /** Weighted round robin. This order matches the weights exactly, so least connections uses it too. */
     ROUND_ROBIN
 }

@@ -17,7 +17,7 @@ final class TargetNumbers {
     /** The capacity of the target map (bpf/abi/config_maps.h). */
     static final int CAPACITY = 16_384;
 
-    /** The number of indices that targets of replicas leave free, so that the configuration can still grow. */
+    /** The number of indices reserved for configured targets. The targets of replicated flows cannot take them. */
     private static final int RESERVED = 1_024;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
@@ -68,8 +68,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Gives the target of a peer's TCP connection an index, if there is room. No group refers to it, so it is treated
-     * like a target that was just removed.
+     * Assigns an index to the target of a replicated TCP connection, if the map has room. No group refers to this
+     * target, so its index is later freed like that of a removed target.
      */
     void retain(Endpoint endpoint) {
         if (isKnown(endpoint) || nextFree() < CAPACITY - RESERVED) {

@@ -32,8 +32,9 @@ record WeightInputs(
     }
 
     /**
-     * Whether only the client's address is hashed to select a target. A proxy that hashes and has a persistence table
-     * needs this too, so that a client's parallel connections reach one target before the client is in the table.
+     * Whether only the client's address is hashed to select a target. This is also true for a proxy with a hashing
+     * algorithm and a persistence table. A client's parallel connections then reach the same target, even before the
+     * table has an entry for the client.
      *
      * @param isPersistent whether the target group sets {@code :session-persistence}
      */

@@ -20,8 +20,8 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Returns the newer of two entries for the same client. If both entries have the same server address, or an
-     * operator has cleared the newer entry, the result expires at the later of the two expiry times.
+     * Returns the newer of two entries for the same client. The result gets the later of the two expiry times in two
+     * cases: both entries have the same server address, or an operator has cleared the newer entry.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;

@@ -15,14 +15,14 @@ import java.util.function.Predicate;
 
 /**
  * Replicates the session persistence table between all nodes. A peer gets the whole table when its link comes up, and
- * then gets this node's changes at intervals. In between, it learns a new client's target only from replicated flows.
- * Nothing is acknowledged, because a link either delivers all frames or goes down.
+ * then gets this node's changes at intervals. Between these updates, the peer learns a new client's target only from
+ * replicated flows. Nothing is acknowledged, because a link either delivers all frames or goes down.
  */
 public final class PersistenceExchange {
     /** The maximum number of frames sent at once. The limit keeps a large table from delaying flow replication. */
     private static final int FRAMES_IN_ROUND = 16;
 
-    /** Timestamps are coarse, so each update also includes changes from this long before the previous update. */
+    /** How far each update overlaps the previous one. Timestamps are coarse, so a change could otherwise be missed. */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;

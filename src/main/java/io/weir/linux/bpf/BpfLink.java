@@ -83,7 +83,7 @@ public final class BpfLink implements AutoCloseable {
         return hasAttachType(TCX_INGRESS);
     }
 
-    /** Asks for the loopback interface's programs of an attach type. An unknown type fails with EINVAL. */
+    /** Whether the kernel knows this attach type. Queries the programs on lo, which fails for an unknown type. */
     static boolean hasAttachType(int type) {
         try (Arena arena = Arena.ofConfined()) {
             return QUERY.call(LOOPBACK_INDEX, type, 0, MemorySegment.NULL, MemorySegment.NULL, arena.allocate(JAVA_INT))

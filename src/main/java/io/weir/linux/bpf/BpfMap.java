@@ -52,7 +52,7 @@ public final class BpfMap implements AutoCloseable {
     BpfMap(int descriptor) {
         this.descriptor = new Descriptor(descriptor);
         this.info = KernelInfo.map(descriptor);
-        // A per-CPU value is rounded up to 8 bytes for each possible CPU.
+        // A per-CPU map has one value for each possible CPU, each padded to a multiple of 8 bytes.
         this.valueSize = info.perCpu() ? roundUp(info.valueSize()) * Cpus.possible() : info.valueSize();
     }
 

@@ -38,8 +38,8 @@ public final class KernelProbes {
     private KernelProbes() {}
 
     /**
-     * Returns the probes, or empty if this thread may not load programs. In that case every feature would look either
-     * missing or present.
+     * Returns the probes, or empty if this thread may not load programs. Without that permission, the probes would give
+     * wrong answers.
      */
     public static Optional<KernelProbes> ifPermitted() {
         int result = load(CLEAR_R0, EXIT);

@@ -111,8 +111,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = options(arena);
             // The kernel returns EINVAL if the interface has no clsact qdisc. It returns EOPNOTSUPP if the qdisc has a
-            // shared filter block, or if the kernel has no TC filters at all. Weir cannot attach a filter in either
-            // case.
+            // shared filter block, or if the kernel lacks TC filters. In all these cases, this filter cannot exist.
             Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV, Errno.EOPNOTSUPP);
             int result = QUERY.checkExcept(absent, "querying " + this, hook(arena), options);
             return result < 0 ? OptionalInt.empty() : OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));

@@ -267,8 +267,8 @@ public final class OwnFiles {
     }
 
     /**
-     * Closes a directory to untrusted writers, by removing group and world write permission. Changes only a directory
-     * that this user owns. Needed because a process with umask 0 may have created the directory.
+     * Removes group and world write permission from a directory, because a process with umask 0 may have created it.
+     * Changes only a directory that this user owns.
      */
     public static void close(Path path) throws IOException {
         narrow(Entry.of(existing(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));

@@ -10,7 +10,7 @@ import java.util.OptionalInt;
 /**
  * The kernel's ARP and NDP tables, in the network namespace of the thread that created this object.
  *
- * <p>The kernel keeps a managed neighbour's MAC address resolved by itself, even without traffic (NTF_EXT_MANAGED,
+ * <p>A "managed" neighbour is one whose MAC address the kernel keeps resolved, even without traffic (NTF_EXT_MANAGED,
  * Linux 5.16).
  */
 public final class Neighbours implements AutoCloseable {

@@ -107,7 +107,7 @@ public final class NetworkChanges implements AutoCloseable {
      */
     private static final class NeighbourChanges {
 
-        /** The size limit of the MAC cache. A full cache is cleared, which costs each flow one route lookup. */
+        /** The size limit of the MAC cache. A full cache is cleared, so every flow must look up its route again. */
         private static final int MAX_NEIGHBOURS = 65536;
 
         private final Map<Key, ByteBuffer> addresses = new HashMap<>();
