@@ -32,7 +32,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The extra values attached to this list. Each kind of value has its own default, which serves as the map key. */
+    /** The extra values attached to this list. The map key of each value is the default value for its kind. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -41,8 +41,10 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Attaches an extra value, {@code note}, to a list. {@code none} is the default for this kind of value, and also
-     * identifies the kind. An attached value of the same kind is replaced. Values of other kinds are kept.
+     * Attaches the extra value {@code note} to a list. Replaces an attached value of the same kind, and keeps all other
+     * attached values.
+     *
+     * @param none the default value for this kind of note. It also serves as the key that identifies the kind
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
@@ -52,7 +54,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
-    /** Returns a list of {@code elements} with the same extra values attached as {@code source} has. */
+    /** Copies the extra values that are attached to {@code source} to a list of {@code elements}. */
     static <T> List<T> withNotesOf(List<T> source, List<T> elements) {
         return source instanceof AnnotatedList<T> old
                 ? new AnnotatedList<>(List.copyOf(elements), old.notes)

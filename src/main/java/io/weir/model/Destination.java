@@ -27,10 +27,10 @@ public sealed interface Destination {
     }
 
     /**
-     * A target that is given by host name, or a {@link TargetSource} of several targets.
+     * A target that is given by host name, or a {@link TargetSource} (SRV records or a file) that lists targets.
      *
-     * @param host a DNS name, or the text of a source
-     * @param port 1 to 65535, or 0 for the port that the client connected to. A source has 0
+     * @param host a DNS name, or the {@link TargetSource#text}
+     * @param port 1 to 65535, or 0 for the port that the client connected to. Always 0 for a target source
      * @param refresh the time between two lookups
      */
     record Named(String host, int port, Duration refresh) implements Destination {

@@ -11,7 +11,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** Weights are relative, but in groups up to this size, users often mean percentages. See Rules.wrongSum. */
+    /** Weights need not sum to 100, but in a group of up to this size, users often mean them as percentages. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -48,7 +48,7 @@ public record Group(List<Target> targets) {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /** Returns a copy in which these targets are {@link #optional}. Targets without a host name are not marked. */
+    /** Returns a copy in which these targets are {@link #optional}. Only a target given by name can be optional. */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)

@@ -21,7 +21,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes for a target's own health check. A reload serializes the check, including its defaults. */
+    /** The heap bytes for a target's own health check, which a reload writes out as text with all its defaults. */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
@@ -116,7 +116,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates the heap to serialize a health check. Each path character adds 10 bytes, each status code 40. */
+    /** Estimates the heap bytes for serializing a check: a base cost, 10 per path character and 40 per HTTP status. */
     private static long written(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

@@ -136,7 +136,7 @@ public record Listen(
         return ports.getFirst().first();
     }
 
-    /** Whether the listener has more than one port. If it has only one, each target must specify its own port. */
+    /** Whether the listener has more than one port. Only then may a target omit its port. */
     public boolean hasPorts() {
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }

@@ -56,7 +56,7 @@ public final class PoolRules {
         return found;
     }
 
-    /** Returns why the settings' {@code :address-hook} cannot be used. */
+    /** Returns an error message if the {@code :address-hook} names an unknown command, or is combined with BGP. */
     public Optional<String> addressHookError() {
         return settings.addressHook()
                 .flatMap(name -> settings.bgp().enabled()

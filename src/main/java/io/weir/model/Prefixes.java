@@ -33,7 +33,7 @@ public final class Prefixes {
         return new Prefixes(all, Optional.of(file), checksum(all), true);
     }
 
-    /** Creates a placeholder that has a file's path and checksum, but no prefixes. The node supplies those later. */
+    /** Creates a placeholder with only a file's path and checksum. The node fills in the prefixes later. */
     public static Prefixes unread(Path file, long checksum) {
         return new Prefixes(List.of(), Optional.of(file), checksum, false);
     }

@@ -168,8 +168,8 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. By default it does so only if a VIP has no target of its own
-     * family in the default group. A target given by host name matches both families.
+     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is unset, it translates
+     * only when the default group has no target in the address family of some VIP. A host name counts for both.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT
@@ -228,7 +228,7 @@ public record Proxy(
                                 : Stream.of()));
     }
 
-    /** The host names of targets with their ports, and each {@link TargetSource}; a name can occur several times. */
+    /** Returns the targets that are given by host name or by a {@link TargetSource}. May contain duplicates. */
     public Stream<Destination.Named> names() {
         return names(targets());
     }

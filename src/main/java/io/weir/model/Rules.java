@@ -237,7 +237,7 @@ public final class Rules {
                         || endpoint.address().family() == clients);
     }
 
-    /** Returns the sum of the weights if it is not 100 and the group is small enough that users may mean percent. */
+    /** Returns the sum of weights that may be mistyped percentages: those of a small group, if the sum is not 100. */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;
@@ -267,7 +267,7 @@ public final class Rules {
         }
     }
 
-    /** Whether a target gets the port that the client connected to. A source supplies the ports of its targets. */
+    /** Whether a target omits its port. False for a {@link TargetSource}, whose records or file specify the ports. */
     static boolean omitsPort(Target target) {
         return target.destination().port() == 0
                 && TargetSource.of(target.destination()).isEmpty();

@@ -236,7 +236,7 @@ public record Settings(
         return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), kept, addressHook()));
     }
 
-    /** Returns the name of the command that routes the VIPs and source addresses to the master, if there is one. */
+    /** Returns the name of the command, if any, that routes the VIPs and source NAT addresses to the VRRP master. */
     public Optional<String> addressHook() {
         return hidden().addressHook();
     }

@@ -7,9 +7,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * SRV records or a file, from which a node discovers targets. In a {@link Group}, a source is a {@link
- * Destination.Named} whose host is the source's {@link #text}. A new kind of {@link Destination} would break exhaustive
- * switches in existing programs. The text contains a colon, so it cannot be a host name.
+ * SRV records or a file, from which a node discovers targets.
+ *
+ * <p>A {@link Group} stores a source as a {@link Destination.Named}, because a new kind of {@link Destination} would
+ * break exhaustive switches in users' programs. The host field holds the source's {@link #text}. That text contains a
+ * colon, so it cannot be mistaken for a host name.
  *
  * @param location the DNS name, or the file's path. A relative path starts at the configuration file's directory
  */
@@ -40,7 +42,7 @@ public record TargetSource(Kind kind, String location) {
         }
     }
 
-    /** Hosts can be named "srv" or "file", so {@code file:80} is an ordinary target. */
+    /** Whether the text is a port. {@code file:80} means port 80 of a host named "file", not a file named "80". */
     private static boolean isPort(String location) {
         return location.chars().allMatch(Character::isDigit) || location.equals(Endpoint.ANY_PORT);
     }

@@ -258,7 +258,7 @@ public final class Node implements AutoCloseable {
                 .start(fixedTargets);
     }
 
-    /** Sends new lists to the engine, and discards the histograms of removed targets without waiting for a scrape. */
+    /** Sends the discovered targets to the engine, and discards the latency histograms of removed targets at once. */
     private void discovered(Event.Discovered lists) {
         engine.tell(lists);
         statistics.latencies().keep(new HashSet<>(engine.snapshot().targets().values()));

@@ -90,7 +90,7 @@ public final class ConnectionResets {
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
         // Reset a target's connections when it fails, and again if it gains connections later. If no target is healthy,
-        // failed targets keep serving as a last resort. Postpone any further reset until they stop serving.
+        // failed targets get new connections as a last resort. Their repeated reset waits until they stop getting any.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)

@@ -78,7 +78,7 @@ final class EngineReporter implements HealthProber.Sink {
         }
     }
 
-    /** Forgets the targets that are not in {@code known}, because removed discovered targets may never return. */
+    /** Forgets all targets not in {@code known}. Otherwise targets that service discovery removed would pile up. */
     void keep(Set<ProxyTarget> known) {
         latencies.keep(known);
         lastFailures.keySet().retainAll(known);

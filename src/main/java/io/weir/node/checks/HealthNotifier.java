@@ -31,7 +31,7 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** Above this number of unhealthy targets, the removed targets of proxies with sources are forgotten. */
+    /** When {@link #down} exceeds this size, targets that service discovery has removed are dropped from the set. */
     private static final int REMEMBERED = 1_024;
 
     private final Engine engine;

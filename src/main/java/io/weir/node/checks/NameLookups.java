@@ -75,7 +75,7 @@ final class NameLookups implements AutoCloseable {
         Set<String> required =
                 desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toSet());
         Map<String, String> unresolved = new TreeMap<>(discovery.start(desired));
-        // An unreadable file only raises an outage, because the program that writes it may start after Weir.
+        // An unreadable target file must not prevent the start, because the program that writes it may start later.
         unresolved
                 .keySet()
                 .removeIf(source -> TargetSource.parse(source).orElseThrow().kind() == TargetSource.Kind.FILE);
@@ -189,7 +189,7 @@ final class NameLookups implements AutoCloseable {
         return remembered;
     }
 
-    /** Returns a host name's addresses. A source has none of its own; its targets are reported to the engine. */
+    /** Returns a host name's addresses. If {@code host} is a {@link TargetSource}, loads it and returns no address. */
     List<IpAddress> resolve(String host) {
         if (TargetSource.parse(host).isPresent()) {
             discovery.load(List.of(host));

@@ -119,8 +119,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Builds the check of each target. If a target is in several groups of a proxy, the first group's check wins.
-     * A discovered target is checked under the host name by which its source lists it.
+     * Builds the check of each target. If a target is in several groups of a proxy, the first group's check wins. If
+     * SRV records or a file list a target by host name, the check uses that name, for example as its Host header.
      */
     private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings, Observed observed) {
         Map<ProxyTarget, Probe> probes =

@@ -50,12 +50,12 @@ public final class AddressHook {
         this.owned = owned;
     }
 
-    /** Returns the message of the outage, while the hook fails. */
+    /** Returns an error message while the hook is failing, and empty otherwise. */
     public Optional<String> failure() {
         return failure;
     }
 
-    /** Makes the next call, or sleeps briefly if none is due. */
+    /** Runs the hook program if a call is due. Otherwise sleeps briefly. */
     public void callIfDue() throws InterruptedException {
         Optional<Job> wanted = wanted();
         if (!wanted.equals(current)) {
@@ -95,8 +95,8 @@ public final class AddressHook {
     }
 
     /**
-     * Runs one call, and returns its error. The call is killed as soon as this node loses one of its addresses, so that
-     * it does not compete with the new master. Closing the reaper kills its children before the next call starts.
+     * Runs the hook program once, and returns its error, if any. If this node loses one of the addresses, the program
+     * is killed so that it cannot compete with the new master. Its child processes are killed before this returns.
      */
     private Optional<String> run(Job job, Call call) throws InterruptedException {
         try (ProcessReaper reaper = new ProcessReaper()) {

@@ -54,7 +54,7 @@ final class HookSchedule {
         return Optional.of(next).filter(_ -> now >= dueAt);
     }
 
-    /** Returns why the addresses cannot be moved. A failed {@code status} alone is normal after a failover. */
+    /** Returns the hook's current error. A failed {@code status} before any {@code take} is normal, and is ignored. */
     Optional<String> failure() {
         return failure;
     }

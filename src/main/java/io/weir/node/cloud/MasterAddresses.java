@@ -58,7 +58,7 @@ public final class MasterAddresses {
         ControlPlane control = desired.settings().control();
         boolean isVrrpRunning = hasVrrpSocket.getAsBoolean();
         hasSeenVrrp |= isVrrpRunning;
-        // A keepalived that was killed leaves its role and its addresses behind, while the peer becomes the master.
+        // If keepalived was killed, its role and addresses remain on this host, but the peer is now the master.
         if (hasSeenVrrp && !isVrrpRunning) {
             return List.of();
         }
@@ -66,7 +66,7 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> all = roles.get().values();
-        // A role that an earlier process stored counts only while keepalived runs, for the same reason.
+        // Trust a role that an earlier Weir process stored only while keepalived runs, since it may have been killed.
         long masters = all.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
                 .count();

@@ -33,25 +33,25 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Watches the sources of a node's targets. A source is identified by its {@link TargetSource#text}. No thread starts
- * before the first source is added. Files are read on separate threads and without a lock, so that a blocked file
- * system delays neither the other sources nor a reload.
+ * Watches the SRV records and files that list a node's targets. Each such source is identified by its {@link
+ * TargetSource#text}. No thread starts before the first source is added. Files are read on separate threads and without
+ * a lock, so that a blocked file system delays neither the other sources nor a reload.
  *
- * <p>A rollback may restore an unreadable source. If that source is no longer watched, it has no targets until it can
- * be read.
+ * <p>A configuration rollback may bring back a source that is no longer watched and cannot be read. That source has no
+ * targets until a read succeeds.
  */
 public final class Discovery implements AutoCloseable {
 
-    /** A changed file is read at the second poll, so a change takes effect within twice this time. */
+    /** The polling interval. A change takes up to two intervals, because a file is read only once it is stable. */
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** How long a poll waits for its reads. A later poll takes the results of slower ones. */
+    /** How long a poll waits for the sources to be read. A later poll collects the results of slower reads. */
     private static final Duration POLL_WAIT = Duration.ofMillis(50);
 
-    /** The timeout of {@link #load} for reads, and again for lookups. Either could otherwise hang forever. */
+    /** How long {@link #load} waits for the sources to be read, and then again for their host names to resolve. */
     private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
-    /** How long a source that is not configured stays watched, because a change that adds it may be in progress. */
+    /** How long an unused source stays watched, because a pending configuration change may be about to add it. */
     private static final Duration UNUSED = Duration.ofMinutes(1);
 
     private final Consumer<Event.Discovered> engine;
@@ -72,7 +72,7 @@ public final class Discovery implements AutoCloseable {
     private volatile Map<String, String> problems = Map.of();
     private volatile Optional<String> storageError = Optional.empty();
 
-    /** The lists in the file, or empty before the first write. Only the thread that stores them uses this field. */
+    /** The target lists that were last saved to disk; empty before the first write. Only {@link #store} uses this. */
     private Optional<Map<String, Listing>> stored = Optional.empty();
 
     private record Configured(Map<String, Duration> sources, AddressRoom room) {}
@@ -88,7 +88,8 @@ public final class Discovery implements AutoCloseable {
             Optional<Path> configuration,
             Path store,
             LongSupplier clock) {
-        // Idle threads of this pool end by themselves. A blocked virtual thread would pin a carrier thread.
+        // Read files on platform threads, because a blocked read would pin a virtual thread's carrier. The pool needs
+        // no shutdown, because its idle threads exit.
         this(
                 engine,
                 resolver,
@@ -115,7 +116,7 @@ public final class Discovery implements AutoCloseable {
         this.names = new NameWatch(NameWatch.Sink.NONE, resolver, Optional.empty());
     }
 
-    /** Sets the configured sources. Never blocks; a new source needs {@link #load} too. */
+    /** Sets the configured sources without blocking. To start watching a new source, also call {@link #load}. */
     public void configure(Desired desired) {
         Map<String, Duration> sources = new HashMap<>();
         desired.proxies().stream()
@@ -189,7 +190,7 @@ public final class Discovery implements AutoCloseable {
                 .toList();
     }
 
-    /** Waits for reads or lookups. {@link #update} then takes their results, and their failures. */
+    /** Waits until the futures complete or the timeout passes. {@link #update} handles their results and errors. */
     private static void await(List<? extends CompletableFuture<?>> running, Duration timeout) {
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
                 .exceptionally(_ -> null)
@@ -197,7 +198,7 @@ public final class Discovery implements AutoCloseable {
                 .join();
     }
 
-    /** Starts watching the sources. Begins to read those that are not in use yet, and returns them. */
+    /** Starts watching the sources. Returns the new or unused sources among them, after starting to read each. */
     private synchronized List<WatchedSource> watch(List<TargetSource> sources) {
         if (!isStarted && !isClosed) {
             isStarted = true;
@@ -247,7 +248,7 @@ public final class Discovery implements AutoCloseable {
         return runningReads(watched.values());
     }
 
-    /** Takes the results of reads and lookups, and then reports all lists if any has changed. */
+    /** Collects the finished reads and DNS lookups. If any target list has changed, sends all lists to the engine. */
     private synchronized void update() {
         long now = clock.getAsLong();
         watched.values().forEach(WatchedSource::finishReading);

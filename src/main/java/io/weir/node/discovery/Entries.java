@@ -53,7 +53,8 @@ final class Entries {
             int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // A server may omit a family from the additional section. Only a lookup shows that it is really gone.
+                // A DNS server may omit A or AAAA records from the additional section. If a known address family is
+                // missing there, ignore the section so that the host name is looked up.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(before.getOrDefault(service.host(), List.of())));
                 entries.add(new Entry(
@@ -69,8 +70,8 @@ final class Entries {
     }
 
     /**
-     * Converts a record's weight if some record of the same priority has weight 0. If all have weight 0, they get equal
-     * shares. Otherwise RFC 2782 gives weight 0 "a very small chance": here at most 1 % of the largest weight.
+     * Adjusts an SRV record's weight when a record of the same priority has weight 0. RFC 2782 gives weight 0 "a very
+     * small chance", so 0 becomes 1 and the largest weight is scaled to at least 100. All-zero weights become equal.
      */
     private static int adjustForZero(int weight, int largest) {
         return largest == 0
@@ -82,7 +83,7 @@ final class Entries {
         return addresses.stream().map(IpAddress::family).collect(Collectors.toSet());
     }
 
-    /** Returns one member per endpoint. Among duplicates, the lowest tier wins, and then the highest weight. */
+    /** Returns one member per endpoint. Among duplicates, the best SRV priority wins, and then the highest weight. */
     static List<Member> members(List<Entry> entries, Function<String, List<IpAddress>> lookedUp) {
         List<Member> all = new ArrayList<>();
         for (Entry entry : entries) {

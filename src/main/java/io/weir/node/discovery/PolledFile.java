@@ -54,7 +54,7 @@ final class PolledFile {
         Reading reading = read(knownPorts.get());
         Map<String, Object> after = attributes();
         if (isSameFile(polled, after) && !after.equals(polled)) {
-            return new Reading.Skipped(); // it was written to during the read
+            return new Reading.Skipped(); // the file was modified during the read
         }
         read = polled;
         return reading;
@@ -76,7 +76,7 @@ final class PolledFile {
         try {
             return Files.readAttributes(path, "unix:dev,ino,size,ctime");
         } catch (IOException unreadable) {
-            return Map.of(); // reading the file reports the reason
+            return Map.of(); // the error is reported later, when the file is read
         }
     }
 }

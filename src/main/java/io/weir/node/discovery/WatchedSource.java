@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 final class WatchedSource {
 
     /**
-     * How long a removed target keeps its drain. Service discovery may drop a server while it restarts.
+     * How long a removed target stays drained, in case service discovery drops a server only while it restarts.
      *
      * <p>The drains of removed targets do not survive a restart of Weir.
      */
@@ -49,7 +49,7 @@ final class WatchedSource {
     /** A file read that takes longer than this is reported as a problem. A lookup has its own timeout. */
     private static final long BLOCKED_MS = 10_000;
 
-    /** How long a change waits for the first lookups of its new host names. */
+    /** The maximum time for which a changed target list is held back until its new host names have resolved. */
     private static final long NEW_NAMES_MS = 1_000;
 
     Duration refresh;
@@ -71,10 +71,10 @@ final class WatchedSource {
     private long begunAt;
     private Optional<Long> readAt = Optional.empty();
 
-    /** The inputs of the last {@link #resolve}. Its work is skipped while they stay the same. */
+    /** The inputs of the last {@link #resolve}, which skips rebuilding the target list if they are unchanged. */
     private List<Object> resolved = List.of();
 
-    /** The time when a change began to wait for the first lookups of its new host names. */
+    /** The time since which a changed target list has been waiting for its new host names to resolve. */
     private Optional<Long> waitingSince = Optional.empty();
 
     WatchedSource(
@@ -143,7 +143,7 @@ final class WatchedSource {
         List<Member> known = members();
         Supplier<Set<Integer>> ports =
                 () -> known.stream().map(member -> member.endpoint().port()).collect(Collectors.toSet());
-        // An urgent read follows the running poll, which may skip a file that has just been written.
+        // Queue an urgent read after any running read, because the running one may skip a newly written file.
         return running.orElseGet(() -> CompletableFuture.completedFuture(new Reading.Skipped()))
                 .thenApplyAsync(_ -> polled.poll(isUrgent, isDue, ports), fileReader);
     }
@@ -234,8 +234,8 @@ final class WatchedSource {
     }
 
     /**
-     * Whether a change must wait for the addresses of its new host names. A partly applied change would send all
-     * clients to a backup or to the first name that resolves, and would briefly remove a server that was only renamed.
+     * Whether a changed target list must wait until its new host names resolve. Applying it early would send all
+     * clients to a backup or to the first name that resolves. It would also briefly remove a renamed server.
      */
     private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
         boolean isPending = names.stream()
@@ -271,6 +271,6 @@ final class WatchedSource {
             removedAt.pollFirstEntry();
         }
         Optional<Listing> changed = Optional.of(new Listing(next, removedAt.keySet()));
-        listing = changed.equals(listing) ? listing : changed; // the same instance is cheap to compare
+        listing = changed.equals(listing) ? listing : changed; // keep the old object, so equals() stays fast
     }
 }

@@ -110,7 +110,7 @@ final class Firewall {
         return chain.startsWith(FIREWALLD);
     }
 
-    /** Returns the firewalld zone of the packet's interface. Each firewalld version dispatches in a different chain. */
+    /** Returns the firewalld zone of the packet's interface. The chain that selects zones varies between versions. */
     Optional<String> firewalldZone(FirewallPacket packet) {
         return Stream.of("filter_INPUT_ZONES", "filter_INPUT_POLICIES")
                 .flatMap(chain -> rules.getOrDefault(FIREWALLD + chain, List.of()).stream())

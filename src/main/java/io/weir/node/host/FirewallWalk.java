@@ -97,7 +97,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
 
     /**
      * Applies a rule's verdict. Returns empty to continue with the next rule. If it is unknown whether the rule
-     * matches, a verdict that gives the {@code wanted} outcome is skipped, and any other outcome becomes UNSURE.
+     * matches, assumes the worst: a {@code wanted} outcome is skipped, and any other outcome becomes UNSURE.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -38,8 +38,8 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Returns the listeners' VIPs that are assigned to this host. The listeners are read from the pinned BPF maps. If
-     * their VIPs are unknown, names the VRRP instances in which this host is the master instead.
+     * Returns the VIPs that are assigned to this host, based on the listeners in the pinned BPF maps. If the VIPs are
+     * unknown, the result instead names the VRRP instances in which this host is the master.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -140,7 +140,7 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** Returns the VIPs that keepalived moves between hosts. Empty if it is down or the list may be incomplete. */
+    /** Returns the VIPs in keepalived's configuration. Empty if keepalived is down or the list may be incomplete. */
     static Optional<Set<IpAddress>> moving() {
         return keepalived()
                 .map(HeldVips::fileOf)

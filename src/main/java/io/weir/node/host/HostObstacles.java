@@ -78,7 +78,7 @@ public final class HostObstacles {
         return concat(check.obstacles(handlesReplies(desired)), check.risks());
     }
 
-    /** Returns the findings of {@link #beforeStart} that do not depend on addresses that a start would add. */
+    /** Finds firewall and ARP settings that block traffic. Does not report addresses that are not assigned yet. */
     public static List<Finding> ofFirewall(Desired desired) {
         HostObstacles check = fixed(desired);
         return check.host.of(services(check.proxies.stream()), check.paths, handlesReplies(desired));

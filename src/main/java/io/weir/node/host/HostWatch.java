@@ -132,8 +132,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive, which is "lo" for a target on this host. Targets
-     * such as 127.0.0.1 are omitted: other nodes cannot reach them, so their replies never belong to a peer's flow.
+     * Returns the interface on which each target's replies arrive. For a target on this host, that is "lo". Targets
+     * with a loopback address are omitted, because peers cannot reach them and so have no flows to them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

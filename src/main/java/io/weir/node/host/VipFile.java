@@ -48,7 +48,7 @@ public final class VipFile {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Builds the same lines on every node. Ignores /32 and /128 networks, which only the VRRP master has. */
+    /** Builds the file's lines. Ignores the host's /32 and /128 networks, so that master and backup get equal lines. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->
@@ -62,7 +62,7 @@ public final class VipFile {
                 .toList();
     }
 
-    /** Returns the VIPs and source addresses that can move between hosts, in order, except {@code nodes}. */
+    /** Returns the sorted VIPs and source addresses that can move between hosts. Omits the nodes' fixed addresses. */
     public static Stream<IpAddress> floating(Desired desired, Set<String> nodes) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ConnectionPages {
 
-    /** The maximum number of keys (41 MB) that a listing buffers in its first scan. Later scans buffer 4 times that. */
+    /** How many keys a listing buffers in its first scan, using up to 41 MB. Later scans buffer 4 times as many. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;

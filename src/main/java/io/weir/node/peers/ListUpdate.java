@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An update without changes. Applying it still adds any missing active lists to the cluster's configuration. */
+    /** An update without changes. Applying it still saves any active list that the cluster's configuration lacks. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**

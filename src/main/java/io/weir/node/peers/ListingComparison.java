@@ -21,7 +21,7 @@ final class ListingComparison {
 
     private static final long MIN_WINDOW_MS = 10_000;
 
-    /** This node's sources by their hash, which is how peers name them. */
+    /** This node's target sources (SRV names and files), keyed by the hash that identifies them in peer messages. */
     private Map<String, Own> own = Map.of();
 
     private final Map<PeerSource, History> peers = new HashMap<>();
@@ -32,7 +32,7 @@ final class ListingComparison {
 
     record Difference(NodeId peer, String source) {}
 
-    /** The hashes of a node's recent lists of one source, each with the time when the node last had it. */
+    /** A node's recent target lists from one source. Maps each list's hash to the time when the node last had it. */
     private record History(long began, Map<String, Long> lastSeen) {
 
         History(long began) {

@@ -18,21 +18,22 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Asks the engine for target indices for the peers' TCP connections. The data path can take a connection over only if
- * its target has an index, but a peer may have targets that this node has not discovered yet, or no longer has. A UDP
- * flow needs no index, because it gets another target.
+ * Makes the engine assign an index to the target of each TCP connection that is replicated from a peer. The data path
+ * needs that index to take the connection over. The index is missing if this node has not discovered the target yet, or
+ * has removed it. A UDP flow needs no index, because it gets another target.
  *
- * <p>A TCP connection hangs after a failover if its target gets no index. That happens if this node lacks the proxy, if
- * the proxy resets connections to removed targets, if the target is a loopback or link-local address, or if this node
- * already has 15,359 targets. Such a connection does not count as unprotected, but {@code weir standby} detects it.
+ * <p>Without an index, a TCP connection hangs after a failover. No index is assigned if this node lacks the proxy, if
+ * the proxy has {@code :on-unhealthy :reset}, if the target has a loopback or link-local address, or if this node
+ * already has 15,359 targets. The {@code unprotected} count omits such a connection, but {@code weir standby} detects
+ * it.
  *
- * @param replicated returns those of the given targets that a replica uses
+ * @param replicated filters a set of targets, keeping the targets of replicated connections
  */
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> replicated) {
 
     /**
-     * Handles replicas whose target or proxy is unknown. Skips proxies with {@code :on-unhealthy :reset}: a takeover
-     * would reset their connections, which can otherwise continue once this node has discovered the target.
+     * Requests indices for the unknown targets of replicated flows. Skips proxies with {@code :on-unhealthy :reset},
+     * because taking over such a flow would reset it. Left alone, the flow can continue once its target is discovered.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -46,7 +47,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         report(targets);
     }
 
-    /** If the proxy's targets keep the client's port, one index serves all ports of a server. */
+    /** Collects the flows' targets. A target without a configured port has one index for all ports, under port 0. */
     private static void addTargets(Proxy proxy, List<FlowRecord> flows, Set<Endpoint> targets) {
         boolean keepsPorts = proxy.hasTargetsWithoutPort();
         for (FlowRecord flow : flows) {
@@ -56,14 +57,17 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         }
     }
 
-    /** Restores the freed targets that replicas use. A replica can arrive after the scan that found its target idle. */
+    /**
+     * Requests a new index for each target that was just freed, but that a replicated flow uses. This happens if the
+     * flow arrives after the scan that found the target unused.
+     */
     void changed(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());
         after.targets().values().forEach(freed::remove);
         report(replicated.apply(freed));
     }
 
-    /** Leaves out loopback and link-local addresses, which can mean another server on this host than on the peer. */
+    /** Sends the targets to the engine. Omits loopback and link-local addresses, whose meaning depends on the host. */
     private void report(Set<Endpoint> targets) {
         Set<Endpoint> shared = targets.stream()
                 .filter(target ->

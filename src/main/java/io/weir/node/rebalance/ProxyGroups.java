@@ -39,10 +39,10 @@ final class ProxyGroups {
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /** The pools by their effective weights. */
+    /** The proxy's target pools, each keyed by the effective weights of its targets. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
-    /** The groups that are left out, because the client's address selects their target. */
+    /** The groups with session persistence. They are skipped, because clients would return to the same target. */
     final List<GroupName> persistent = new ArrayList<>();
 
     private final ProxyStatus status;
@@ -50,7 +50,7 @@ final class ProxyGroups {
     private final TargetLoads loads;
     private final Map<Endpoint, Integer> indices = new HashMap<>();
 
-    // Each group is a map from the data path's target index to the member.
+    // Each of the following target groups maps a target's index in the data path to its pool member.
     private final Map<Integer, Member> defaultGroup;
     private final Map<Cidr, Map<Integer, Member>> bySource = new HashMap<>();
     private final Map<String, Map<Integer, Member>> byServerName = new HashMap<>();
@@ -125,7 +125,7 @@ final class ProxyGroups {
         return pools.keySet().equals(other.pools.keySet()) && indices.equals(other.indices);
     }
 
-    /** Describes a target whose weight is about to change, or that has a weight only because all have failed. */
+    /** Describes a target whose weight is temporary: slow start, a half-open circuit, or all targets have failed. */
     Optional<String> temporaryWeight() {
         return status.allTargets()
                 .filter(target -> target.reason() instanceof Reason.Recovering
@@ -142,7 +142,7 @@ final class ProxyGroups {
         walk(flows, (member, _) -> member.open++);
     }
 
-    /** Finds the wanted number of longest idle connections of each member. */
+    /** Finds each target's longest-idle connections. {@code wanted} specifies how many to find per target. */
     Map<Member, Queue<Flow>> idlest(TrackedFlows flows, Map<Member, Integer> wanted) {
         Map<Member, Queue<Flow>> found = new HashMap<>();
         walk(flows, (member, flow) -> {

@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 
-/** Makes the engine send a proxy's new connections to the targets that are below their share. */
+/** Steers a proxy's new connections to the targets that have fewer connections than their weight calls for. */
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * If the map of lookup tables is nearly full, the unsteered table fits only after a freed table has expired, which
-     * takes 2 s.
+     * How long to retry restoring the normal lookup table. If the BPF map of lookup tables is nearly full, there is
+     * room only after a freed table has expired, which takes 2 s.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
@@ -34,14 +34,14 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // If the engine has accepted the command and only a write has failed, it repeats that write by itself.
+        // Retry only if the engine refused the command. The engine itself retries a failed write to the data path.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }
         return error;
     }
 
-    /** Waits for the engine's next change, which may free a table. Returns false if the deadline has passed. */
+    /** Waits for an engine change, which may make room for a lookup table. Returns false after the deadline. */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One rebalance of a proxy. The constructor plans how many connections each target may lose. Each step counts the
- * connections again, steers new connections to the targets below their share, and resets a part of the surplus.
- * Without steering, most clients would reconnect to the overloaded targets.
+ * One run that evens out a proxy's connections over its targets. The constructor plans how many connections each target
+ * may lose. Each step recounts the connections, steers new ones to underloaded targets, and resets some connections of
+ * overloaded targets. Without steering, most clients would reconnect to the overloaded targets.
  */
 final class Rebalance implements RunningRebalance {
 
@@ -47,14 +47,14 @@ final class Rebalance implements RunningRebalance {
     /** The pools that have planned resets. */
     private final List<TargetPool> unbalanced;
 
-    /** The members of those pools. All arrays of counts are in this order. */
+    /** The targets of all unbalanced pools. Each array of per-target counts has the same order as this list. */
     private final List<Member> members;
 
     private Optional<RebalanceView> result = Optional.empty();
     private OptionalLong lastStepMs = OptionalLong.empty();
     private long lastResetMs;
 
-    /** The number of resets that the rate allows now. */
+    /** How many connections the rate limit allows to be reset now (a token bucket). */
     private double credit;
 
     Rebalance(NodeParts node, ProxyGroups groups, List<String> notes, int rate, int maxResets, Runnable onEnd) {
@@ -128,7 +128,7 @@ final class Rebalance implements RunningRebalance {
                 name, RebalanceStatus.RUNNING, message, planned(), reset(), List.of(), List.of(), clients);
     }
 
-    /** Resets the given number of longest idle connections of each member, and returns their clients. */
+    /** Resets the {@code counts[i]} longest-idle connections of each member i. Returns the affected clients. */
     private List<String> resetIdlest(int[] counts) {
         Map<Member, Integer> wanted = new HashMap<>();
         IntStream.range(0, counts.length)

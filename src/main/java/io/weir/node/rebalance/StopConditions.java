@@ -44,7 +44,7 @@ final class StopConditions {
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // If all targets fail at once, they keep their weights, and only the reasons for those weights change.
+        // If all targets fail at once, their weights do not change. Only temporaryWeight() detects that case.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -55,10 +55,11 @@ final class StopConditions {
     }
 
     /**
-     * Detects a broken target that attracts the new connections. A health check may be slow, or not configured.
+     * Detects failed connections to a target that new connections are steered to. Health checks are not enough, because
+     * they may be slow or not configured.
      *
-     * <p>A target that silently drops connections may be noticed only after {@code :syn-timeout-sec}. In direct return,
-     * refusals are not visible either.
+     * <p>A target that silently drops connections may be noticed only after {@code :syn-timeout-sec}. In direct server
+     * return, refused connections are not detected either.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();
@@ -78,7 +79,7 @@ final class StopConditions {
     private boolean isCausedByTarget(Failure failure) {
         return switch (failure) {
             case REFUSED, NO_TARGET, NO_PORT -> true;
-            // In direct return, the SYN of any port scanner counts as unanswered.
+            // Ignore unanswered SYNs in direct server return, where any port scan would cause them.
             case UNANSWERED -> groups.proxy().option(ProxyOption.MODE) != Mode.DSR;
             case LIMITED -> groups.settings().control().rateLimits().perTarget().isPresent();
             case INCOMPLETE, DENIED -> false;

@@ -69,7 +69,7 @@ final class TargetPool {
         return imbalance(0).isWithin(Imbalance.TOLERANCE_PERCENT);
     }
 
-    /** Whether the wait can end: all reset clients are back, or every target has its share. */
+    /** Whether to stop waiting for reconnections: all reset clients are back, or every target has its share. */
     boolean isSettled() {
         return absent() == 0 || imbalance(0).isWithin(0);
     }
@@ -86,14 +86,15 @@ final class TargetPool {
                 .map(i -> Math.min(surplus[i], members.get(i).planned - members.get(i).reset));
     }
 
-    /** Prefers the targets that are below their share now. */
+    /** Sets {@link #preferred} to the targets that currently have fewer connections than their share. */
     void updatePreferred(boolean isLeastConnections) {
         int[] steering = imbalance(absent()).steering(isLeastConnections);
         Map<Endpoint, Integer> next = IntStream.range(0, steering.length)
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // The deficits shrink in proportion, so only a change in the set of preferred targets needs a new table.
+        // Change the steering weights only if the set of preferred targets changes. Until then, the targets fill up in
+        // proportion to their weights, so the current lookup table stays correct.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

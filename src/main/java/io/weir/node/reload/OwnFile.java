@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** An update that is refused within this time probably collided with another reload, and is retried. */
+    /** If a list update is refused within this time, it probably collided with another reload, and is retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
