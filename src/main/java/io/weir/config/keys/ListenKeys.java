@@ -72,7 +72,7 @@ public final class ListenKeys {
         Optional<List<String>> interfaces = keys.key("interfaces", "interfaces that receive client traffic")
                 .maybe(
                         AT_LEAST_ONE,
-                        "interfaces in the VIP's subnet, or else all interfaces with an IP address",
+                        "interfaces in the VIP's subnet; if there are none, all interfaces with an IP address",
                         listen -> CommonKinds.some(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);
@@ -103,7 +103,7 @@ public final class ListenKeys {
                         "address", "virtual IP address (VIP), or `:local` for every address of this host")
                 .maybe(
                         ADDRESS,
-                        "`:local`; but if `:interfaces` is set, every destination address matches",
+                        "any destination address if `:interfaces` is set, otherwise `:local`",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
         Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(

@@ -67,7 +67,7 @@ public final class PoolKeys {
                 "udp-timeout-sec", "UDP idle timeout", CommonKinds.TIMEOUT, "from SETTINGS", ProxyOption.UDP_TIMEOUT);
         keys.optional(
                 "min-targets",
-                "backup targets are used while fewer than this many primary targets are available",
+                "minimum number of available primary targets; below it, Weir uses backup targets",
                 Kind.whole("targets are", 1, Group.MAX_TARGETS),
                 ProxyOption.MIN_TARGETS);
         keys.optional(
@@ -77,7 +77,7 @@ public final class PoolKeys {
                 ProxyOption.USE_BACKUPS);
         keys.optional(
                 "failback",
-                "return to a recovered primary target without waiting for `weir undrain`",
+                "switch back from a backup to a recovered primary target; `false` waits for `weir undrain`",
                 Kind.flag(),
                 ProxyOption.FAILBACK);
         keys.optional(

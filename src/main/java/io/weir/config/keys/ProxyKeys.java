@@ -114,7 +114,7 @@ public final class ProxyKeys {
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
                         "session-persistence",
-                        "`true` chooses the target by hashing the client's address; a PERSISTENCE map stores each client's target")
+                        "keep each client on one target: `true` hashes the client's address, and a PERSISTENCE map enables a stick table")
                 .optional(Persistence.KIND, Persistence.NONE, Persistence::of);
         options.set(ProxyOption.STORED_PERSISTENCE, persistence.stored());
         Optional<CircuitBreaker> breaker = keys.key("circuit-breaker", "the proxy's CIRCUIT-BREAKER")
@@ -154,7 +154,7 @@ public final class ProxyKeys {
                 "cross-family",
                 "in `:full-nat` mode, translate between IPv4 and IPv6 if no target has the client's address family",
                 Kind.flag(),
-                "`true` if a VIP has no default target of its own address family",
+                "`true` if a VIP is IPv6 and all default targets are IPv4, or the reverse",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");

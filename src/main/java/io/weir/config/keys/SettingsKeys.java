@@ -76,7 +76,7 @@ public final class SettingsKeys {
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key(
                                 "source-networks",
-                                "with BGP, the prefixes from which the nodes take their full NAT source addresses")
+                                "prefixes that supply the nodes' source addresses for full NAT with BGP")
                         .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
@@ -150,7 +150,7 @@ public final class SettingsKeys {
                         .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),
                 keys.key(
                                 "recovery-step-sec",
-                                "duration of each slow-start step, in which a recovered or newly discovered target gets 25%, 50% or 75% of its weight")
+                                "duration of each slow-start step. A recovered or newly discovered target gets 25%, then 50%, then 75% of its weight")
                         .optional(Kind.seconds(0, 3600), HealthChecks::recoveryStep));
     }
 

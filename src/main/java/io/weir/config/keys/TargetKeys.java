@@ -183,7 +183,7 @@ public final class TargetKeys {
         Optional<Integer> port = keys.key("port", "the target's port")
                 .maybe(
                         Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
-                        "if the proxy has several ports, the port that the client connected to",
+                        "the client's destination port, if the proxy has several ports",
                         target -> Optional.of(target.destination().port()).filter(number -> number != 0));
         if (keys.has("srv") || keys.has("file")) {
             return keys.has("port")
