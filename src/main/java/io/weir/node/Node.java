@@ -169,7 +169,7 @@ public final class Node implements AutoCloseable {
         NoticeLog.start(scheduler, engine.subscribe(NoticeLog.CAPACITY));
 
         // 3. Connect the sources of events: the host's network, health checks, flows and keepalived.
-        watchNetwork(desired);
+        HostWatch network = watchNetwork(desired);
         DnsResolver resolver = new DnsResolver();
         this.discovery = new Discovery(
                 this::discovered, resolver, file, StateDirectory.file("discovered", pinPath), engine::now);
@@ -181,6 +181,7 @@ public final class Node implements AutoCloseable {
                         discovery,
                         new DsrCheckRoutes(dataplane.checks())::put),
                 TargetProbes::close);
+        network.onRouteChange(probes::checkUnreachableTargets);
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
         clusterService.ifPresent(cluster -> cluster.replicate(dataplane, engine, resources));
         FailureLog failures = resources.add(
@@ -239,7 +240,7 @@ public final class Node implements AutoCloseable {
         resources.add(outages, OutageWatch::close).start();
     }
 
-    private void watchNetwork(Desired desired) {
+    private HostWatch watchNetwork(Desired desired) {
         NextHopWatch nextHops = resources
                 .add(new NextHopWatch(desired.settings().pinPath()), NextHopWatch::close)
                 .start();
@@ -252,7 +253,7 @@ public final class Node implements AutoCloseable {
         };
         Set<Endpoint> fixedTargets =
                 desired.proxies().stream().flatMap(Proxy::fixedEndpoints).collect(Collectors.toUnmodifiableSet());
-        resources
+        return resources
                 .add(new HostWatch(engine, HostView.ofKernel(), onChange), HostWatch::close)
                 .onAddressChange(dataplane::writeOwnAddresses)
                 .start(fixedTargets);

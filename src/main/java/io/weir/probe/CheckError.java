@@ -29,6 +29,11 @@ public enum CheckError {
     /** Any other I/O error. */
     FAILED;
 
+    /** Whether this host has no route or link to the target. Such a failure says nothing about the target itself. */
+    public boolean isLocalFault() {
+        return this == NETWORK_UNREACHABLE || this == NO_INTERFACE;
+    }
+
     /** The name in messages and in the API, as in {@code connection-refused}. */
     public String word() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

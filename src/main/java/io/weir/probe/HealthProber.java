@@ -96,8 +96,12 @@ public final class HealthProber implements AutoCloseable {
         /** Whether {@link #checkAnew} was called during the running check. If so, a passing result is discarded. */
         private boolean isOutdated;
 
+        /** Whether the target itself has failed since it was last healthy, and not only this host's link or route. */
+        private boolean hasOwnFailure;
+
         WatchedTarget(Probe probe, Status known) {
             this.probe = probe;
+            this.hasOwnFailure = known == Status.UNHEALTHY;
             this.track = probe.check().type() == Type.NONE
                     ? HealthTrack.of(probe.check())
                     : new HealthTrack(probe.check(), known, 0, 0, OptionalLong.empty());
@@ -242,23 +246,30 @@ public final class HealthProber implements AutoCloseable {
             runner.beginNow(target); // the result is outdated, so check again
         } else {
             entry.last = Optional.of(result);
-            entry.track = afterResult(entry.track, result);
+            record(entry, result);
             callSink(() -> sink.result(target, result));
             reportChange(target, entry);
         }
     }
 
-    private HealthTrack afterResult(HealthTrack track, CheckResult result) {
+    private void record(WatchedTarget entry, CheckResult result) {
         long now = clock.getAsLong() / 1_000_000;
-        return switch (result) {
-            case CheckResult.Passed _ -> track.after(true, now);
-            case CheckResult.Failed _ -> track.after(false, now);
-            case CheckResult.NotMade notMade -> {
+        switch (result) {
+            case CheckResult.Passed _ -> {
+                // If only this host's link was down, one passed check is enough, as at startup. keepalived may give
+                // this host the VIPs within seconds, long before the healthy threshold would be reached.
+                boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasOwnFailure;
+                entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
+                entry.hasOwnFailure &= entry.track.status() != Status.HEALTHY;
+            }
+            case CheckResult.Failed failed -> {
+                entry.track = entry.track.after(false, now);
+                entry.hasOwnFailure |= !failed.error().isLocalFault();
+            }
+            case CheckResult.NotMade notMade ->
                 warnings.write(
                         _ -> LOG.warn("health checks cannot run, so targets keep their status: {}", notMade.message()));
-                yield track;
-            }
-        };
+        }
     }
 
     private void reportChange(ProxyTarget target, WatchedTarget entry) {

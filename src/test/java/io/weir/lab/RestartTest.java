@@ -117,8 +117,20 @@ class RestartTest {
         assertThat(control.ask(50)).containsOnlyKeys("web1");
     }
 
+    /** The checks run only once a minute, so the usual two passed checks would take longer than this test waits. */
     @Test
     @Order(6)
+    void a_target_serves_again_as_soon_as_the_link_or_route_to_it_returns() {
+        site.balancer().run("ip route delete blackhole " + site.serverV4(5).address());
+        Await.until("server 5 answers", () -> control.ask(20).containsKey("web5"));
+
+        site.serverHost(6).run("ip link set eth0 up");
+        site.serverHost(6).defaultRoute("10.80.6.1"); // the kernel removed it with the link
+        Await.until("server 6 answers", () -> control.ask(20).containsKey("web6"));
+    }
+
+    @Test
+    @Order(7)
     void detach_cleans_up_completely_after_a_node_in_generic_xdp_mode_got_sigterm() throws IOException {
         detach.stop(node, site.client(), "generic");
         detach.assertDetachLeavesNothing();

@@ -151,6 +151,32 @@ class HealthProberTest {
         assertThat(world.prober.standings().get(TARGET).last()).contains(passed());
     }
 
+    @ParameterizedTest(name = "after {0} and then {1}, {2} passed checks")
+    @CsvSource({
+        "NETWORK_UNREACHABLE,NETWORK_UNREACHABLE,1",
+        "NO_INTERFACE,NETWORK_UNREACHABLE,1",
+        "CONNECTION_REFUSED,NETWORK_UNREACHABLE,5",
+        "NETWORK_UNREACHABLE,CONNECTION_REFUSED,5"
+    })
+    void the_healthy_threshold_is_skipped_if_only_the_local_link_was_down(
+            CheckError first, CheckError second, int passedChecks) {
+        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 5, 2)), Set.of(), _ -> Status.UNKNOWN);
+        world.pass(2000);
+        world.answer(TARGET, failed(first));
+        world.pass(3000);
+        world.answer(TARGET, failed(second));
+        world.pass(3000);
+        world.answer(TARGET, passed());
+        world.results.clear();
+
+        while (world.statuses(TARGET).size() < 3 && world.results.size() < 10) {
+            world.pass(1);
+        }
+
+        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY, Status.HEALTHY);
+        assertThat(world.results).filteredOn(passed()::equals).hasSize(passedChecks);
+    }
+
     @Test
     void a_check_that_could_not_run_does_not_change_the_status() {
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);

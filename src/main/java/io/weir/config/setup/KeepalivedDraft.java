@@ -23,7 +23,7 @@ final class KeepalivedDraft {
     private static final String EXAMPLE = "/io/weir/config/setup/keepalived-lb-1.conf";
 
     private static final String FOLLOWER = """
-            # Moves the addresses that revisions add, with those that are named here. It never fails.
+            # Moves the addresses that revisions add, together with the addresses in this file. The script never fails.
             vrrp_script weir_vips {
                 script %s
                 interval 1
@@ -78,13 +78,12 @@ final class KeepalivedDraft {
                         .collect(Collectors.joining())
                 + (tracked.isEmpty() ? "" : "    track_script {\n" + tracked + "    }\n") + "}\n";
         if (gateways.isEmpty()) {
-
             return head.substring(0, head.lastIndexOf("\n\n", head.indexOf("vrrp_sync_group")) + 2) + first;
         }
         int backends = number(gateways.keySet().iterator().next());
         return head
                 + first
-                + "\n# The backends' default gateway: answers must come back through the node that has the connection.\n"
+                + "\n# The backends' default gateway. Replies must return through the node that forwards the connection.\n"
                 + instance(
                         "backends",
                         backends == clients ? backends % 255 + 1 : backends,

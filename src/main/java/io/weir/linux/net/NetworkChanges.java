@@ -28,8 +28,11 @@ public final class NetworkChanges implements AutoCloseable {
     /** The netlink multicast groups RTMGRP_IPV4_IFADDR and IPV6_IFADDR. */
     public static final int ADDRESSES = 0x10 | 0x100;
 
-    /** The ADDRESSES groups, plus the netlink groups for links, neighbours, routes and forwarding (NETCONF). */
-    public static final int ALL = ADDRESSES | 0x1 | 0x4 | 0x40 | 0x400 | 1 << 23 | 1 << 24;
+    /** The netlink multicast groups RTMGRP_LINK, IPV4_ROUTE and IPV6_ROUTE. */
+    public static final int LINKS_AND_ROUTES = 0x1 | 0x40 | 0x400;
+
+    /** The groups above, plus the netlink groups for neighbours and forwarding (NETCONF). */
+    public static final int ALL = ADDRESSES | LINKS_AND_ROUTES | 0x4 | 1 << 23 | 1 << 24;
 
     private static final NativeFunction OPTION =
             NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);

@@ -8,7 +8,6 @@ import io.weir.engine.loop.Engine;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.HealthTrack.Status;
-import io.weir.probe.CheckError;
 import io.weir.probe.CheckResult;
 import io.weir.probe.HealthProber;
 import java.util.Map;
@@ -17,9 +16,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 final class EngineReporter implements HealthProber.Sink {
-
-    /** The errors that mean that this host has no route or link to the target. */
-    private static final Set<CheckError> LOCAL_FAULTS = Set.of(CheckError.NETWORK_UNREACHABLE, CheckError.NO_INTERFACE);
 
     private final Engine engine;
     private final CheckLatencies latencies;
@@ -50,7 +46,7 @@ final class EngineReporter implements HealthProber.Sink {
 
     private void failed(ProxyTarget target, CheckResult.Failed failed) {
         latencies.add(target, failed.latency());
-        Checked failure = new Checked(Status.UNHEALTHY, failed.message(), LOCAL_FAULTS.contains(failed.error()));
+        Checked failure = new Checked(Status.UNHEALTHY, failed.message(), failed.error().isLocalFault());
         lastFailures.put(target, failure);
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));

@@ -43,6 +43,7 @@ public final class HostWatch implements AutoCloseable {
     private final Consumer<Set<Endpoint>> reported;
     private final NetworkChanges changes = new NetworkChanges(NetworkChanges.ALL);
     private final NetworkChanges addressChanges = new NetworkChanges(NetworkChanges.ADDRESSES);
+    private final NetworkChanges routeChanges = new NetworkChanges(NetworkChanges.LINKS_AND_ROUTES);
     private final Scheduler scheduler = new Scheduler();
     private volatile Set<Endpoint> initialTargets = Set.of();
     private volatile Set<Endpoint> reportedTargets = Set.of();
@@ -79,6 +80,16 @@ public final class HostWatch implements AutoCloseable {
     public HostWatch onAddressChange(Runnable task) {
         scheduler.every("addresses", Duration.ofNanos(1), () -> {
             if (addressChanges.await()) {
+                task.run();
+            }
+        });
+        return this;
+    }
+
+    /** Runs {@code task} after a link or a route has changed, at most twice a second. */
+    public HostWatch onRouteChange(Runnable task) {
+        scheduler.every("routes", Duration.ofMillis(500), () -> {
+            if (routeChanges.await()) {
                 task.run();
             }
         });
@@ -157,8 +168,10 @@ public final class HostWatch implements AutoCloseable {
     public void close() {
         changes.close();
         addressChanges.close();
+        routeChanges.close();
         scheduler.close();
         changes.release();
         addressChanges.release();
+        routeChanges.release();
     }
 }
