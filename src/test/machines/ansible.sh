@@ -52,6 +52,8 @@ changes_nothing() {
 allow_ssh() {
     in_machine "$1" sh -ec 'install -D -m 600 /shared/key.pub /root/.ssh/authorized_keys; systemctl start ssh
         rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*'
+    # A replaced host has a new MAC address, which the other hosts learn only when their ARP entries expire.
+    await "$1 accepts SSH" in_machine admin ssh -o ConnectTimeout=3 -o StrictHostKeyChecking=no "192.0.2.25${1#lb-}" true
 }
 
 clean_up

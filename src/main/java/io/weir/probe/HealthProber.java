@@ -96,6 +96,9 @@ public final class HealthProber implements AutoCloseable {
         /** Whether {@link #checkAnew} was called during the running check. If so, a passing result is discarded. */
         private boolean isOutdated;
 
+        /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
+        private boolean hasRouteChanged;
+
         /** Whether the target itself has failed since it was last healthy, and not only this host's link or route. */
         private boolean hasOwnFailure;
 
@@ -186,6 +189,18 @@ public final class HealthProber implements AutoCloseable {
                 })));
     }
 
+    /** Checks the targets to which this host had no link or route, without waiting for their next interval. */
+    public void checkUnreachableTargets() {
+        runner.locked(() -> watched.forEach((target, entry) -> {
+            if (entry.last.orElse(null) instanceof CheckResult.Failed failed
+                    && failed.error().isLocalFault()
+                    && entry.probe.check().type() != Type.NONE) {
+                entry.hasRouteChanged = true;
+                runner.beginNow(target);
+            }
+        }));
+    }
+
     /** Reports the status of these targets to the {@link Sink} again, even though it has not changed. */
     public void reportAgain(Set<ProxyTarget> targets) {
         runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
@@ -227,6 +242,7 @@ public final class HealthProber implements AutoCloseable {
     private void check(ProxyTarget target, WatchedTarget entry, CompletableFuture<CheckResult> answer) {
         Probe probe = entry.probe;
         entry.isOutdated = false;
+        entry.hasRouteChanged = false;
         checker.apply(probe).thenAccept(result -> {
             runner.locked(() -> {
                 running--;
@@ -242,7 +258,8 @@ public final class HealthProber implements AutoCloseable {
             return;
         }
         runner.done(target);
-        if (!entry.probe.equals(probe) || entry.isOutdated && result instanceof CheckResult.Passed) {
+        boolean isOutdated = result instanceof CheckResult.Passed ? entry.isOutdated : entry.hasRouteChanged;
+        if (isOutdated || !entry.probe.equals(probe)) {
             runner.beginNow(target); // the result is outdated, so check again
         } else {
             entry.last = Optional.of(result);

@@ -178,6 +178,25 @@ class HealthProberTest {
     }
 
     @Test
+    void a_check_that_began_before_the_link_returned_is_repeated_if_it_fails() {
+        world.answer(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
+        world.answer(OTHER, failed(CheckError.CONNECTION_REFUSED));
+        world.prober.setTargets(both(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
+        world.pass(5000);
+        world.answer(TARGET, failed(CheckError.TIMEOUT));
+        world.prober.checkUnreachableTargets();
+        world.pass(100);
+        world.results.clear();
+
+        world.answer(TARGET, passed());
+        world.prober.checkUnreachableTargets();
+        world.pass(500);
+
+        assertThat(world.statuses(TARGET)).containsExactly(Status.UNHEALTHY, Status.HEALTHY);
+        assertThat(world.results).containsExactly(passed());
+    }
+
+    @Test
     void a_check_that_could_not_run_does_not_change_the_status() {
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000);

@@ -182,9 +182,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return retryAfterUpdate(() -> checks.checkNow(target));
     }
 
-    /** Checks the targets to which this host had no link or route, without waiting for their next interval. */
     public void checkUnreachableTargets() {
-        engine.state().checks().localFaults().forEach(checks.prober::checkNow);
+        checks.prober.checkUnreachableTargets();
     }
 
     public CheckLatencies latencies() {
