@@ -46,7 +46,8 @@ final class EngineReporter implements HealthProber.Sink {
 
     private void failed(ProxyTarget target, CheckResult.Failed failed) {
         latencies.add(target, failed.latency());
-        Checked failure = new Checked(Status.UNHEALTHY, failed.message(), failed.error().isLocalFault());
+        Checked failure =
+                new Checked(Status.UNHEALTHY, failed.message(), failed.error().isLocalFault());
         lastFailures.put(target, failure);
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
