@@ -57,13 +57,12 @@ public final class HealthCheckKeys {
                         .optional(Kind.flag(), HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
         // The header has the proxy's version, or version 1 if the proxy sets no :proxy-protocol.
-        check = check.withProxyProtocol(
-                keys.key("proxy-protocol", "start each check with a PROXY protocol header")
-                        .maybe(
-                                Kind.flag(),
-                                "from PROXY; `false` if the check's `:port` differs from the target's",
-                                HealthCheck::proxyProtocol)
-                        .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
+        check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
+                .maybe(
+                        Kind.flag(),
+                        "from PROXY; `false` if the check's `:port` differs from the target's",
+                        HealthCheck::proxyProtocol)
+                .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();
         if (check.type() == HealthCheck.Type.COMMAND
                 && check.options().command().isEmpty()
