@@ -51,9 +51,9 @@ public final class ControlKeys {
                     "write a map of :per-source and :per-backend",
                     RateLimits.NONE,
                     keys -> Optional.of(new RateLimits(
-                            keys.key("per-source", "RATE limit per client address (IPv6: per /64)")
+                            keys.key("per-source", "a RATE that limits each client address (IPv6: each /64)")
                                     .maybe(RATE, "no limit", RateLimits::perSource),
-                            keys.key("per-backend", "RATE limit per target, across all proxies")
+                            keys.key("per-backend", "a RATE that limits each target, across all proxies")
                                     .maybe(RATE, "no limit", RateLimits::perTarget))))
             .named("RateLimits");
 

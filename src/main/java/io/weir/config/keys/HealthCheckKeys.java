@@ -50,9 +50,9 @@ public final class HealthCheckKeys {
                 keys.key("host", "HTTP Host header and TLS server name")
                         .inherited(
                                 Kind.parsed(HostName::requireHeader, "write the Host header as a string"),
-                                "from TARGET",
+                                "the target's `:host` or address",
                                 HealthCheck::host),
-                keys.key("port", "port to check").inherited(Kind.port(), "from TARGET", HealthCheck::port),
+                keys.key("port", "port to check").inherited(Kind.port(), "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate")
                         .optional(Kind.flag(), HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
@@ -60,7 +60,7 @@ public final class HealthCheckKeys {
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.flag(),
-                        "from PROXY; `false` if the check's `:port` differs from the target's",
+                        "the proxy's setting, but `false` if the check uses a separate port",
                         HealthCheck::proxyProtocol)
                 .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();

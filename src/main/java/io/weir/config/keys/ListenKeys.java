@@ -103,7 +103,7 @@ public final class ListenKeys {
                         "address", "virtual IP address (VIP), or `:local` for every address of this host")
                 .maybe(
                         ADDRESS,
-                        "any destination address if `:interfaces` is set, otherwise `:local`",
+                        "`:local`. With `:interfaces`, the default is any destination address",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
         Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(
@@ -120,7 +120,7 @@ public final class ListenKeys {
         Optional<PortRange> one = keys.key("port", "port or port range, such as `\"10000-10100\"`")
                 .maybe(
                         CommonKinds.PORT_RANGE,
-                        "required without `:ports`",
+                        "required unless `:ports` is set",
                         listen -> listen.hasPorts()
                                 ? Optional.empty()
                                 : Optional.of(listen.ports().getFirst()));
@@ -128,7 +128,7 @@ public final class ListenKeys {
                         "ports", "several ports or ranges, such as `[443 \"10000-10100\"]`")
                 .maybe(
                         CommonKinds.PORT_RANGES,
-                        "required without `:port`",
+                        "required unless `:port` is set",
                         listen -> listen.hasPorts() ? Optional.of(listen.ports()) : Optional.empty());
         if (keys.has("port") && keys.has("ports")) {
             return keys.refuse("found both :port and :ports; a listener has one of them");

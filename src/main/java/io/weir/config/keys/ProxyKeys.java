@@ -147,14 +147,14 @@ public final class ProxyKeys {
                 ProxyOption.MODE);
         options.optional(
                 "hairpin",
-                "in `:nat` mode, apply source NAT to clients in the target's subnet",
+                "in `:nat` mode, apply source NAT to clients in the target's subnet, so that replies pass through Weir",
                 Kind.flag(),
                 ProxyOption.HAIRPIN);
         Optional<Boolean> crossFamily = options.maybe(
                 "cross-family",
-                "in `:full-nat` mode, translate between IPv4 and IPv6 if no target has the client's address family",
+                "in `:full-nat` mode, translate IPv6 clients to IPv4 if all targets are IPv4, and vice versa",
                 Kind.flag(),
-                "`true` if a VIP is IPv6 and all default targets are IPv4, or the reverse",
+                "`true` if a VIP needs that translation to reach the default targets",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");
@@ -179,7 +179,7 @@ public final class ProxyKeys {
         options.optional("gue-port", "the targets' UDP port for `:gue`", Kind.port(), ProxyOption.GUE_PORT);
         options.optional(
                 "announce",
-                "when BGP announces the VIP; `:when-healthy` requires a healthy target",
+                "announce the VIP over BGP always, or only while a target is healthy",
                 Kind.oneOf(Announce.class),
                 ProxyOption.ANNOUNCE);
         if (header.isPresent()

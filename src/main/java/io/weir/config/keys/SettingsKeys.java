@@ -71,12 +71,12 @@ public final class SettingsKeys {
                 guards(keys.part(Settings::guards)),
                 control(keys.part(Settings::control)));
         return Optional.of(settings.withSourceAddresses(keys.key(
-                                "source-addresses", "default source addresses for full NAT, but not for DSR tunnels")
+                                "source-addresses", "default source addresses for full NAT. DSR tunnels ignore them")
                         .maybe(ProxyKeys.SOURCE_ADDRESSES, "`:auto`", all -> CommonKinds.some(all.sourceAddresses()))
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key(
                                 "source-networks",
-                                "prefixes that supply the nodes' source addresses for full NAT with BGP")
+                                "in full NAT with BGP, the prefixes that contain all nodes' source addresses")
                         .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))

@@ -141,7 +141,7 @@ public final class TargetKeys {
                         "weight", "relative share of new connections; set it on all targets of a group or on none")
                 .maybe(WEIGHT, "equal shares", target -> Optional.of(target.weight()));
         Optional<HealthCheck> check = keys.key("health-check", "this target's HEALTH-CHECK")
-                .maybe(healthCheck, "from PROXY", Target::healthCheck);
+                .maybe(healthCheck, "the proxy's check", Target::healthCheck);
         TargetOptions options = options(member.part(Member::options));
         boolean isOptional = member.key(
                         "optional", "accept the configuration even if `:host`, `:srv` or `:file` yields no address")
@@ -180,10 +180,11 @@ public final class TargetKeys {
 
     /** Reads the port. 0 means the port that the client connected to. */
     private static Optional<Integer> port(Keys<Target> keys, List<PortRange> listener) {
-        Optional<Integer> port = keys.key("port", "the target's port")
+        Optional<Integer> port = keys.key(
+                        "port", "the target's port. If omitted, Weir keeps the client's destination port")
                 .maybe(
                         Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
-                        "the client's destination port, if the proxy has several ports",
+                        "optional if the proxy has several ports",
                         target -> Optional.of(target.destination().port()).filter(number -> number != 0));
         if (keys.has("srv") || keys.has("file")) {
             return keys.has("port")
@@ -215,7 +216,7 @@ public final class TargetKeys {
                         "ip", "IPv4 or IPv6 address; write a link-local address as `fe80::1%eth0`")
                 .maybe(
                         ADDRESS,
-                        "required without `:host`, `:srv` or `:file`",
+                        "required unless `:host`, `:srv` or `:file` is set",
                         target -> target.destination() instanceof Destination.Fixed fixed
                                 ? Optional.of(fixed.endpoint())
                                 : Optional.empty());
