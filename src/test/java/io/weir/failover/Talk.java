@@ -174,7 +174,7 @@ final class Talk {
         longest = 0;
     }
 
-    /** Whether an answer is overdue, or no data has arrived since the given time. */
+    /** Whether the connection is open but stalled: data is overdue, or no answer has come after {@code since}. */
     boolean isBehind(long since, long now) {
         if (ended) {
             return false;

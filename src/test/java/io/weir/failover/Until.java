@@ -25,7 +25,7 @@ final class Until {
         return true;
     }
 
-    /** Like {@link #within}, but polls less and less often. Use it if each check is costly, e.g. starts a process. */
+    /** Like {@link #within}, but polls less and less often. Use it for costly checks, such as running a process. */
     static boolean withBackoff(Duration timeout, BooleanSupplier condition) {
         long began = System.nanoTime();
         while (!condition.getAsBoolean()) {

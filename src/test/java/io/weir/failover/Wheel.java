@@ -39,7 +39,7 @@ final class Wheel {
         }
     }
 
-    /** Returns the milliseconds until the next scheduled work, but at most {@code longest} rounded up to a tick. */
+    /** Returns the milliseconds until the next work is due, capped at {@code longest} (rounded up to a tick). */
     long pauseUntilWork(long longest) {
         int ticks = 1;
         while (ticks * pause() < longest
@@ -49,7 +49,7 @@ final class Wheel {
         return ticks * pause();
     }
 
-    /** Milliseconds until the next call of {@link #turn} is needed. */
+    /** The length of one tick in milliseconds. {@link #turn} should be called at this interval. */
     static long pause() {
         return TimeUnit.NANOSECONDS.toMillis(TICK);
     }

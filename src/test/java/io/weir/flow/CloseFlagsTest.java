@@ -58,7 +58,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void a_peer_that_forwards_the_same_flow_applies_fin_flags_that_arrive_together_with_the_close_event() {
+    void when_a_flow_closes_its_fin_flags_reach_a_peer_that_also_forwards_the_flow() {
         nodes.carry(owner, 1);
         owner.packet(0);
         peer.packet(0);

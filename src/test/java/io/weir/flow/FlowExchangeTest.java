@@ -274,7 +274,7 @@ class FlowExchangeTest {
     @Test
     void replication_recovers_from_a_link_that_broke_in_one_direction() {
         nodes.run(Duration.ofSeconds(1));
-        two.exchange.down(one.id); // simulates losing node two's link for acknowledgements to node one
+        two.exchange.down(one.id); // breaks the link that carries the acknowledgements from node two to node one
         one.open(1);
         nodes.run(Duration.ofMillis(10));
         assertThat(nodes.status(one).unprotected()).isEqualTo(1);

@@ -128,7 +128,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_that_times_out_on_one_node_is_replicated_to_it_if_a_peer_still_forwards_the_flow() {
+    void a_node_whose_flow_times_out_gets_a_replica_from_a_peer_that_still_forwards_the_flow() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);
@@ -171,7 +171,8 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.carry(one, 100);
-        // Node two divides the dead node's flows with lb-3. But lb-3 does not exist, so half of them stay unclaimed.
+        // Node two is told that lb-3 has survived too, so it leaves half of the dead node's flows to lb-3. No lb-3
+        // exists, so those flows stay unclaimed.
         nodes.kill(one, Set.of(two.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);

@@ -34,15 +34,15 @@ final class SideBySide {
     int room = 1_000;
 
     /**
-     * These nodes simulate an old version that cannot replicate SNI-routed flows. A change to this set affects only the
-     * links between nodes that are created afterwards.
+     * These nodes simulate an old version that cannot replicate SNI-routed flows. Changing this set does not affect
+     * existing links between nodes.
      */
     final Set<NodeId> earlier = new TreeSet<>();
 
     /** These nodes simulate an old version that can replicate SNI-routed flows, but not full NAT flows. */
     final Set<NodeId> withoutSources = new TreeSet<>();
 
-    /** These nodes simulate an old version that can replicate all flows, but not their FIN and RST flags. */
+    /** These nodes simulate an old version that cannot replicate the FIN and RST flags of flows. */
     final Set<NodeId> withoutCloseFlags = new TreeSet<>();
 
     /** These nodes simulate an old version that cannot replicate flows between IPv4 and IPv6. */

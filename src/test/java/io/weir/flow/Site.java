@@ -38,7 +38,7 @@ final class Site {
     private long tables;
     private long lives;
 
-    /** Routes the packets: 0 or 1 sends all of them to one node, and a higher value seeds the simulated ECMP hash. */
+    /** Selects the routing. With 0 or 1, all packets go to one node. A higher value seeds the simulated ECMP hash. */
     private int shuffle;
 
     /** A client's connection, as the client sees it. */
@@ -228,8 +228,8 @@ final class Site {
     }
 
     /**
-     * Picks a target for a new connection. Some TCP connections are simulated as SNI-routed, which gives them a TCP
-     * sequence offset. These all get the same target, so replication can tell them apart only by comparing the offset.
+     * Picks a target for a new connection. Some TCP connections are simulated as SNI-routed, so they have a TCP
+     * sequence offset. All SNI-routed connections get the same target, so that only the offset distinguishes them.
      */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP

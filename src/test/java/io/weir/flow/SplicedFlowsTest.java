@@ -93,8 +93,8 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // The change event was suppressed above. Reconnecting makes node one rescan its flow table, so that the
-        // checksums (digest) that it sends to its peers include the new sequence offset.
+        // Node one got no event for the new sequence offset. Reconnecting makes it rescan its flow table, so the
+        // checksums that it sends to its peers then cover the new offset.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the {@code :address-hook} of a running node, with a script that keeps the state of a cloud in files. */
+/** Tests the {@code :address-hook} of a running node. The hook is a script that simulates a cloud API with files. */
 abstract class AddressHookCases {
 
     private static final String SCRIPT = """
@@ -74,7 +74,7 @@ abstract class AddressHookCases {
     }
 
     @Test
-    void a_single_node_reports_a_failing_hook_and_takes_the_addresses_that_a_reload_adds() {
+    void a_standalone_node_reports_a_hook_failure_and_passes_new_addresses_to_the_hook_after_a_reload() {
         inCloud("touch refuse");
         reload("", "");
         Await.until("the failure is reported", () -> !failures().isEmpty());
@@ -87,7 +87,7 @@ abstract class AddressHookCases {
     }
 
     @Test
-    void a_call_in_flight_is_killed_when_the_master_becomes_the_backup() {
+    void a_running_hook_is_killed_when_the_vrrp_master_becomes_the_backup() {
         inCloud("mkfifo -m 600 vrrp; touch hang");
         reload("", ":vrrp-notify-fifo \"%s/vrrp\"".formatted(cloud));
         report("MASTER");

@@ -19,8 +19,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * A test server on a host, with TCP and UDP on one port. It answers each line or datagram with its name, the client's address and
- * port, and the received text.
+ * A test server that listens on one port for TCP and UDP. It answers each line or datagram with its own name, the
+ * client's address and port, and the received text.
  */
 final class Backend implements AutoCloseable {
 

@@ -42,7 +42,7 @@ class BgpTest {
     private static final int CONNECTIONS = 200;
     private static final Duration WATCH = Duration.ofMillis(500);
 
-    /** The two nodes that the first two tests share. */
+    /** The two-node cluster that the first two tests share. */
     private @Nullable RoutedCluster pair;
 
     @AfterAll
@@ -55,7 +55,7 @@ class BgpTest {
 
     @Test
     @Order(1)
-    void full_NAT_connections_survive_a_standby_and_a_node_failure_if_bgp_routes_the_NAT_addresses() throws Exception {
+    void full_NAT_connections_survive_node_standby_and_failure_if_bgp_routes_the_NAT_addresses() throws Exception {
         RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
         pair = cluster;
         try (CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
@@ -270,7 +270,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void direct_return_connections_survive_a_standby_if_the_peer_lacks_their_target() throws Exception {
+    void on_standby_direct_return_connections_move_to_a_peer_even_if_it_lacks_their_target() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);

@@ -34,7 +34,7 @@ record Consul(Host host, Program agent) {
         return new Consul(host, agent);
     }
 
-    /** Registers or changes an instance. Its check passes until {@link #check} changes that. */
+    /** Registers or updates a service instance. Its health check passes until {@link #check} sets another result. */
     void register(String id, String address, int port, int weight) {
         put("service/register", """
                 {"ID": "%s", "Name": "web", "Address": "%s", "Port": %d, "Weights": {"Passing": %d, "Warning": 1},

@@ -19,17 +19,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests SRV discovery against a real Consul. By default, Consul drops the records that do not fit into a UDP answer, a
- * different random set each time, and does not mark the answer as truncated.
+ * Tests SRV discovery against a real Consul. By default, Consul omits the records that do not fit into a UDP answer,
+ * and does not mark the answer as truncated. It omits different records each time.
  */
 @LabTest
 @Tag("slow")
 class ConsulTest {
 
-    /** More than fit into the largest usual UDP answer, of 4,096 bytes. */
+    /** The SRV records of this many instances exceed 4,096 bytes, the largest common size of a UDP answer. */
     private static final int INSTANCES = 120;
 
-    /** Cycles of round robin in each count. A single cycle could miss an instance that Weir wrongly keeps. */
+    /** Round robin cycles per measurement. One cycle could miss an instance that Weir should have removed. */
     private static final int CYCLES = 2;
 
     private static final String SERVER = "10.80.1.2";
@@ -48,13 +48,13 @@ class ConsulTest {
 
     @ParameterizedTest(name = "behind dnsmasq: {0}")
     @ValueSource(booleans = {false, true})
-    void clients_reach_exactly_the_passing_instances_of_a_consul_service(boolean behindDnsmasq) throws Exception {
+    void clients_reach_all_healthy_instances_of_a_consul_service_and_no_others(boolean behindDnsmasq) throws Exception {
         int dnsPort = behindDnsmasq ? 8600 : 53;
         Consul consul = Consul.start(balancer, dnsPort, "");
         if (behindDnsmasq) {
             Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#" + dnsPort);
         }
-        // Without EDNS, Consul names only three instances.
+        // Without EDNS, Consul's UDP answer lists only three instances.
         add(consul, 0, 5);
         assertIncomplete(dnsPort, "+noedns");
         Program node = startNode();
@@ -96,9 +96,12 @@ class ConsulTest {
         assertSteadyShares(consul, "the last instance stays in use");
     }
 
-    /** The answer has three records and is small, so only the TC flag can show that it is incomplete. */
+    /**
+     * Consul's UDP answer has only three records and fits into 512 bytes. Weir can therefore tell only from the
+     * truncation (TC) flag that the answer is incomplete.
+     */
     @Test
-    void enable_truncate_keeps_all_instances_behind_a_forwarder_that_asks_for_512_bytes() {
+    void with_enable_truncate_weir_finds_all_instances_through_a_dns_forwarder_limited_to_512_bytes() {
         Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
         Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
         add(consul, 0, 5);
@@ -108,7 +111,7 @@ class ConsulTest {
 
     private Program startNode() {
         Weir weir = new Weir(balancer, "weir");
-        // Weir has no health check here, so only Consul can take an instance out.
+        // Weir runs no health checks here, so an instance goes out of use only if Consul stops listing it.
         weir.write("""
                 {:proxies [{:name "web" :listen {:address "%s" :port %d} :algorithm :round-robin
                             :default-target {:srv "%s" :dns-refresh-seconds 1}}]
@@ -153,7 +156,7 @@ class ConsulTest {
         assertThat(balancer.run(dig + option)).contains("flags: qr aa rd;");
     }
 
-    /** Waits until the clients' connections follow the weights, and checks that further lookups do not change that. */
+    /** Waits until connections are distributed by weight, and checks that later DNS lookups do not change that. */
     private void assertSteadyShares(Consul consul, String stage) {
         SortedMap<String, Integer> wanted = new TreeMap<>(weights);
         wanted.replaceAll((_, weight) -> CYCLES * weight);
@@ -163,7 +166,7 @@ class ConsulTest {
             return Optional.ofNullable(last.get()).filter(wanted::equals);
         });
         for (int round = 0; round < 3; round++) {
-            // One lookup is at most two queries, by UDP and then by TCP.
+            // Wait for two more queries, because one lookup can take a UDP query and then a TCP query.
             long later = consul.lookups() + 2;
             Await.until("Weir has asked again", () -> consul.lookups() >= later);
             assertThat(oneRound()).as(stage).isEqualTo(wanted);
@@ -171,7 +174,7 @@ class ConsulTest {
         Proof.say("%s: clients reach %d instances by their weights", stage, wanted.size());
     }
 
-    /** Opens the connections of {@link #CYCLES} cycles of round robin, and counts them by instance. */
+    /** Opens enough connections for {@link #CYCLES} round robin cycles. Returns the count for each instance. */
     private Map<String, Integer> oneRound() {
         SortedMap<String, Integer> reached = new TreeMap<>();
         int connections =

@@ -53,7 +53,7 @@ abstract class CrossFamilyCases {
     private final Office office;
     private final int megabytes;
 
-    /** @param megabytes how much the test of path MTU discovery sends each way */
+    /** @param megabytes the number of megabytes that the path MTU test sends in each direction */
     CrossFamilyCases(Office office, int megabytes) {
         this.office = office;
         this.megabytes = megabytes;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the dashboard's totals, peers and history, in the browser of {@link DashboardTest}. */
 abstract class DashboardStatisticsCases {
 
-    /** 10.0.0.1 is in two pools of "web", and also in "api". */
+    /** A configuration in which two pools of the proxy "web" and the proxy "api" share the target 10.0.0.1. */
     private static final String SHARED = """
             {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                         :default-target ["10.0.0.1:80" "10.0.0.2:80"]
@@ -63,7 +63,7 @@ abstract class DashboardStatisticsCases {
         browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
     }
 
-    /** Gives the target 10 connections, 2,000 bytes in and 1,000 bytes out for each open connection. */
+    /** Fakes a target's counters. Each open connection adds 10 total connections, 2,000 bytes in and 1,000 out. */
     private void count(String proxy, String target, int open) {
         Snapshot.ProxyStatus status = rig.operations.status().proxy(proxy).orElseThrow();
         int index = status.allTargets()
@@ -118,9 +118,9 @@ abstract class DashboardStatisticsCases {
     }
 
     @Test
-    void a_graph_shows_no_rate_across_a_gap_or_a_reset_and_is_discarded_for_another_run() {
+    void a_graph_shows_no_rate_across_a_gap_or_a_counter_reset_and_is_cleared_when_the_node_restarts() {
         openPage();
-        // The function does not yield, so the page's own polls cannot add samples in between.
+        // The script records all its samples synchronously, so the page's polling cannot add samples in between.
         JsonNode result = browser.run("""
                 return Promise.all([import('/dashboard/history.js'), import('/dashboard/series.js')]).then(([history, series]) => {
                   const record = (run, seconds, counter) => history.record(run, 1000 * seconds, [['c', counter]], [['g', 1]]);

@@ -215,7 +215,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_weight_change_affects_only_the_group_of_its_row() {
+    void changing_a_targets_weight_in_one_group_does_not_affect_other_groups() {
         Group shared = rig.operations.status().proxies().getFirst().proxy().defaultGroup();
         rig.operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
         openPage();

@@ -210,7 +210,7 @@ class DiagnosisTest extends TraceCases {
 
     @Test
     @Order(10)
-    void a_closed_connection_is_not_counted_as_open_while_its_record_remains() throws IOException {
+    void a_closed_connection_is_not_counted_as_open_even_if_it_is_still_in_the_flow_table() throws IOException {
         site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 98)).ask();
         try (Conversation brief = Conversation.tcp(site.client(), Site.VIP_V4, 98)) {
             brief.ask();

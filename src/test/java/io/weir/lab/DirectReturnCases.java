@@ -240,7 +240,7 @@ abstract class DirectReturnCases {
                 .toList();
     }
 
-    /** Maps each proxy's name to a string with its first target's health status and that target's JSON. */
+    /** Returns the health of each proxy's first target, by proxy name. A value is the status followed by the JSON. */
     private Map<String, String> health() {
         Map<String, String> health = new HashMap<>();
         new Console(office.balancer)

@@ -50,7 +50,7 @@ class DirectReturnTest {
         }
     }
 
-    /** These tests cover all modes. They run here because this node's network allows direct return too. */
+    /** Tests rebalancing in all forwarding modes. It runs here because this network also supports direct return. */
     @Nested
     @Order(3)
     class Rebalancing extends RebalanceCases {

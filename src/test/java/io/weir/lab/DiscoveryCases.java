@@ -32,7 +32,7 @@ abstract class DiscoveryCases {
     }
 
     @Test
-    void srv_records_give_targets_weights_and_backups_and_survive_a_restart_without_dns() throws IOException {
+    void targets_from_srv_records_get_weights_and_priorities_and_survive_a_restart_without_dns() throws IOException {
         dns(Stream.of(srv(1, 8080, 10, 7), srv(2, 8080, 20, 5), srv(3, 8080, 30, 5)));
         node.serve(node.config(SRV));
         assertThat(control.console().weights()).containsExactly(7, 0, 0);
@@ -64,7 +64,7 @@ abstract class DiscoveryCases {
     }
 
     @Test
-    void a_truncated_srv_answer_causes_a_query_over_tcp_and_is_never_used() {
+    void a_truncated_srv_answer_is_discarded_and_the_query_is_repeated_over_tcp() {
         String name = "_many._tcp.site.test";
         dns(IntStream.range(9000, 9100).mapToObj(port -> srv(1, port, 0, 0).replace(SERVICE, name)));
         Host balancer = control.site().balancer();
@@ -86,7 +86,7 @@ abstract class DiscoveryCases {
     }
 
     @Test
-    void a_file_changes_the_targets_but_not_while_it_is_broken() throws IOException {
+    void editing_the_targets_file_updates_the_targets_unless_the_file_is_invalid() throws IOException {
         Path file = control.site().lab().file("web.json");
         replace(file, id(1) + "\n");
         node.serve(node.config("{:file \"web.json\"}"));
@@ -113,7 +113,7 @@ abstract class DiscoveryCases {
                 .anyMatch(line -> line.contains("no targets can be read from typo.json"));
         assertThatThrownBy(() -> control.console().put("proxies/web/targets", "{\"file\": \"" + file + "\"}"))
                 .hasMessageContaining("only the configuration file may name the file");
-        control.weir().reconfigure(node.config(control.targets(100))); // ends the outage reload_failed
+        control.weir().reconfigure(node.config(control.targets(100))); // clears the alert reload_failed
     }
 
     private static void replace(Path file, String text) throws IOException {
@@ -124,7 +124,7 @@ abstract class DiscoveryCases {
         return "--srv-host=%s,web%d.site.test,%d,%d,%d".formatted(SERVICE, server, port, priority, weight);
     }
 
-    /** Starts dnsmasq with these records, in place of the one that runs. */
+    /** Stops any running dnsmasq, and starts a new one with these records. */
     private void dns(Stream<String> records) {
         stopDns();
         Stream<String> hosts = IntStream.rangeClosed(1, 3)
@@ -138,7 +138,7 @@ abstract class DiscoveryCases {
     void stopDns() {
         dns.ifPresent(Program::stop);
         dns = Optional.empty();
-        // A child that serves a TCP connection holds the port a little longer.
+        // dnsmasq forks a child for each TCP connection. Such a child can hold the port after dnsmasq has exited.
         Await.until(
                 "port 53 is free",
                 () -> control.site().balancer().run("ss -Hlntu sport = :53").isBlank());

@@ -24,11 +24,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Replaces 50 of 1,000 checked targets each second, always with new addresses, under traffic. It runs for five minutes,
- * or for the seconds in the property {@code weir.churnSeconds}.
+ * Tests that constant target changes break no connection and leak nothing. Each second, 50 of 1,000 health-checked
+ * targets are replaced with new addresses. The property {@code weir.churnSeconds} sets the duration (default: 300).
  *
- * <p>A removed target keeps its index and its metrics for a minute, so the figures level off only after that. A run
- * that is too short to compare two later samples only checks that they stay below the expected level.
+ * <p>Weir keeps a removed target's index and metrics for a minute, so heap usage and the number of metrics grow at
+ * first. The test compares two samples taken after that growth. A run too short for that checks only the number of
+ * targets.
  */
 @LabTest
 @Tag("slow")
@@ -39,10 +40,13 @@ class DiscoveryChurnTest {
     private static final int CHANGED = 50;
     private static final int SAMPLE_SECONDS = 15;
 
-    /** The time of the first compared sample. Removed targets are freed after a minute; the rest is a margin. */
+    /** Earlier samples are not compared. Weir frees removed targets after a minute, and the rest is a margin. */
     private static final int LEVEL_SECONDS = 120;
 
-    /** Samples differ by the targets that wait to be freed. Without freeing, the figures would more than double. */
+    /**
+     * The factor by which heap usage and the number of metrics may grow. Both vary with the number of removed targets
+     * that are not freed yet. If Weir never freed targets, both would more than double.
+     */
     private static final double TOLERANCE = 1.1;
 
     private final AtomicBoolean isRunning = new AtomicBoolean(true);
@@ -52,7 +56,7 @@ class DiscoveryChurnTest {
     private record Sample(int second, long heapKb, long series, long targets) {}
 
     @Test
-    void constant_changes_fail_no_connection_and_grow_neither_memory_nor_metrics() throws IOException {
+    void constant_target_changes_break_no_connection_and_leak_no_memory_or_metrics() throws IOException {
         try (ControlSite control = ControlSite.with(1)) {
             Site site = control.site();
             site.serverHost(1).ip("route add local 10.128.0.0/9 dev lo");
@@ -114,7 +118,7 @@ class DiscoveryChurnTest {
         }
     }
 
-    /** Opens about 100 connections a second. Each time, also uses a long-lived one whose target gets removed. */
+    /** Opens about 100 connections a second, and checks that the {@code lasting} ones outlive their targets. */
     private void connect(ControlSite control, List<Conversation> lasting) {
         for (int turn = 0; isRunning.get(); turn++) {
             try (Conversation conversation = control.open()) {
@@ -129,7 +133,7 @@ class DiscoveryChurnTest {
     }
 
     private static Sample sample(ControlSite control, int second) {
-        // The histogram follows a full collection, and its last line has the bytes of all live objects.
+        // jcmd runs a full GC before it prints the histogram. The last line has the total size of all live objects.
         String total = Run.shell("%s/bin/jcmd %d GC.class_histogram | tail -1"
                 .formatted(System.getProperty("java.home"), control.node().pid()));
         List<String> series = control.site()

@@ -99,7 +99,7 @@ class DoctorLabTest {
         }
     }
 
-    /** Runs only the doctor's checks of the keyring, because the whole command also loads the BPF programs. */
+    /** Runs only the cluster checks of {@code weir doctor}. The whole command would also load the BPF programs. */
     private static List<Finding> checkPeers(Host host, String configuration) {
         Desired desired = ConfigFile.parse(configuration, "asked.edn");
         return host.in(() -> {

@@ -110,7 +110,7 @@ abstract class DrainCases {
     }
 
     @Test
-    void drain_with_wait_returns_after_the_last_connection_or_the_timeout() throws Exception {
+    void drain_with_the_wait_option_returns_when_the_last_connection_ends_or_on_timeout() throws Exception {
         ControlSite control = shared.withNewService(2, "", ":drain-check-interval-ms 100");
         String target = control.target(2).toString();
         Conversation kept = control.open();

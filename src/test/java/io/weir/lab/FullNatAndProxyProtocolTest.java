@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs several groups of tests on one node, in each attach mode (XDP or TC). The full NAT tests run first, because they
- * must pass while IP forwarding is off. The first plain NAT listener turns IP forwarding on for good.
+ * must pass while IP forwarding is off. Once a plain NAT listener has been configured, IP forwarding stays on.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)

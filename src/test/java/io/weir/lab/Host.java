@@ -208,7 +208,7 @@ public final class Host {
                 .map(fields -> Integer.parseInt(fields[1].split(":")[1], 16));
     }
 
-    /** Returns a counter of IPv4 or TCP. {@code name} is its name in nstat, such as TcpOutRsts. */
+    /** Returns one of the kernel's IPv4 or TCP counters, by its name in nstat, such as TcpOutRsts. */
     long counter(String name) {
         List<String> lines = netFiles("snmp", "netstat");
         for (int i = 0; i < lines.size(); i += 2) { // a line of names is followed by a line of values
@@ -248,7 +248,7 @@ public final class Host {
         Run.command("ip", "-n", namespace, "-6", "route", "flush", "cache");
     }
 
-    /** Runs {@code opening} so that its sockets, and the connections they accept, never set the IPv4 DF flag. */
+    /** Runs {@code opening}. The sockets that it opens or later accepts never set the IPv4 Don't Fragment flag. */
     <T> T withoutDontFragment(Callable<T> opening) {
         sysctl("net.ipv4.ip_no_pmtu_disc=1");
         try {

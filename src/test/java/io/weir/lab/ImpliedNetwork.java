@@ -242,7 +242,7 @@ final class ImpliedNetwork {
                 .flatMap(place -> Stream.concat(Stream.of(place), checkPorts.getOrDefault(place, Set.of()).stream()));
     }
 
-    /** Whether two servers are equal members of one pool, so that a hash may choose either server. */
+    /** Whether two servers are both primaries or both backups of one pool, so that a hash may choose either. */
     boolean areInterchangeable(String server, String other) {
         return equals.stream()
                 .anyMatch(pool -> pool.stream().map(this::name).toList().containsAll(List.of(server, other)));

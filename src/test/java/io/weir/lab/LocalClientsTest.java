@@ -40,8 +40,8 @@ class LocalClientsTest {
     private static DetachCheck detach;
 
     /**
-     * Each UDP client gets a new port. Weir refuses a datagram if an earlier flow from the same port leads to the same
-     * target through another listener.
+     * The source port of the next UDP client. Ports are not reused, because Weir refuses two flows from one client port
+     * that reach the same target through different listeners.
      */
     private static int nextUdpPort = 40_000;
 
@@ -221,13 +221,12 @@ class LocalClientsTest {
 
     @Test
     @Order(12)
-    void without_local_clients_a_listener_on_lo_does_not_serve_other_addresses_in_the_subnet_of_lo()
+    void a_listener_on_lo_without_the_local_clients_option_ignores_other_addresses_in_the_lo_subnet()
             throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
-        // In native XDP mode, Weir listens on lo only if some proxy has :local-clients. So add a second proxy that
-        // does.
+        // In native XDP mode, Weir listens on lo only if some proxy has :local-clients. The second proxy has it.
         office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
         assertServed(Office.BALANCER, 80, "far");
         try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {

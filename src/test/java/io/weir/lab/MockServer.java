@@ -145,7 +145,7 @@ final class MockServer implements AutoCloseable {
         }
     }
 
-    /** Sends the messages that a server sends unasked, such as a banner. Returns the replies that need a request. */
+    /** Sends the server's initial messages, such as a banner. Returns the remaining replies of the dialogue. */
     private List<Reply> greet(Socket socket) throws IOException {
         for (Reply reply :
                 dialogue.stream().takeWhile(first -> !first.followsRequest()).toList()) {

@@ -154,10 +154,10 @@ abstract class NatCases {
         "2001:db8::1, 90, web2",
         Site.VIP_V6 + ", 90, web2"
     })
-    void a_listener_without_a_vip_accepts_every_address_that_is_not_another_listeners_vip(
+    void a_listener_without_a_vip_serves_all_addresses_except_the_vips_of_other_listeners(
             String address, int port, String server) {
-        // Each case has its own client ports. Weir refuses a datagram if an earlier flow from the same port leads to
-        // the same target through another address.
+        // Each case has its own client ports, because Weir refuses two UDP flows from one client port that reach the
+        // same target through different listener addresses.
         site.client().usePorts(nextClientPort, PORTS_PER_CASE);
         nextClientPort += PORTS_PER_CASE;
         try {

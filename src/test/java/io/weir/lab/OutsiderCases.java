@@ -128,7 +128,8 @@ abstract class OutsiderCases {
     void a_neighbour_cannot_reach_other_ports_of_a_target_if_protect_targets_is_set() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
-        // The node warns only at its start, and an earlier test may have started it with other targets.
+        // Restart the node, because it warns about exposed targets only at startup. An earlier test may have started it
+        // with other targets.
         node.process().stop();
         node.start(config(weir, node.settings()));
         node.process().await(line -> line.contains("reach every port of " + target));

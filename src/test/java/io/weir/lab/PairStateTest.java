@@ -35,7 +35,10 @@ class PairStateTest {
     private static final int DATABASE = 8002;
     private static final int LIMIT = 6;
 
-    /** A target that no test connects to. Its port differs from the servers' ports, so it does not mark them. */
+    /**
+     * A target that no test connects to. It has a port of its own, so that configuring it does not add a real server's
+     * port to the data path's port filter.
+     */
     private static final String ABSENT = "192.0.2.99:7099";
 
     private static Lab lab;
@@ -128,7 +131,7 @@ class PairStateTest {
 
     @Test
     @Order(4)
-    void connections_of_a_removed_target_survive_a_failover_to_a_node_that_has_rebooted_since() throws IOException {
+    void connections_to_a_removed_target_survive_failover_to_a_node_rebooted_after_the_removal() throws IOException {
         LimitedService service = LimitedService.discovered("removed", 34, "192.0.2.84", 7002, true);
         List<Conversation> open = List.of(service.connect(), service.connect());
         List.of(first, second).forEach(node -> listTarget(node, service, ABSENT));
@@ -143,7 +146,7 @@ class PairStateTest {
         assertSurviveFailover(service, open);
     }
 
-    /** The nodes share a file system, so the file is deleted after the first node has read it, and before the second. */
+    /** Both nodes read the same file of targets. To make them differ, the test deletes it between their reads. */
     @Test
     @Order(5)
     void both_nodes_report_that_their_discovered_targets_differ_until_they_agree() throws IOException {
@@ -252,8 +255,8 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // The new node gets the same ID as its peer, so one of the two must leave the cluster. If their start times
-        // differ by more than 5 s, the newer node leaves. Otherwise the choice is random.
+        // If two nodes have the same ID, the newer node leaves the cluster, but only if it started more than 5 s later.
+        // With closer start times, either node might leave.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // The test gives the new node the ID of its peer, so it can never get in sync and must stay not ready.
@@ -288,7 +291,7 @@ class PairStateTest {
             return new LimitedService(server, vip);
         }
 
-        /** Like {@link #start}, but each node reads the server from its own file, and there is no limit. */
+        /** Like {@link #start}, but without a connection limit. Each node discovers the server from its own file. */
         static LimitedService discovered(String name, int number, String vip, int port, boolean isOnBoth) {
             LimitedService service = new LimitedService(lan.addHost(name, number), vip);
             Backend.start(service.server(), "server", port);

@@ -65,8 +65,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending traffic until node one has given up ownership of its flows. It gives up a flow once node two
-            // has seen a packet of that flow at least two seconds later than node one last did.
+            // Keep sending traffic until node one has handed all its flows over to node two. A flow is handed over when
+            // its latest packet on node two is at least two seconds newer than its latest packet on node one.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();

@@ -94,7 +94,8 @@ public final class Program implements AutoCloseable {
 
     String await(Predicate<String> wanted, Duration timeout) {
         return Await.present(() -> what + " prints the expected line" + describeOutput(), timeout, () -> {
-            // Check this before the search, because a reader can add its last line and end during the search.
+            // Check for the exit before searching the output. Otherwise the last line could arrive between the search
+            // and the check, and would be missed.
             boolean hasEnded = !process.isAlive() && readers.stream().noneMatch(Thread::isAlive);
             var found = java.util.stream.Stream.concat(output.stream(), errors.stream())
                     .filter(wanted)

@@ -168,7 +168,7 @@ abstract class ProxyProtocolCases {
 
     @Test
     @Order(2)
-    void the_proxy_header_crosses_between_ipv4_and_ipv6_intact_and_without_retransmissions() throws Exception {
+    void the_proxy_header_survives_ipv4_ipv6_translation_without_retransmissions() throws Exception {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {
             assertNginxKnowsTheClient(vip, ACROSS_TO_NGINX);

@@ -45,7 +45,10 @@ abstract class RebalanceCases {
         servers = IntStream.rangeClosed(1, 3).mapToObj(this::server).toList();
     }
 
-    /** The server replies to the host "far" through the balancer, as NAT needs. It has the VIP for direct return. */
+    /**
+     * Creates a server host that supports all modes. For NAT, it routes replies to the client "far" through the
+     * balancer. For direct return, it has the VIP on lo.
+     */
     private Host server(int number) {
         Host host = office.lab.host("pool" + number);
         host.sysctl("net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2");
@@ -58,8 +61,9 @@ abstract class RebalanceCases {
     }
 
     /**
-     * A reconnecting client returns to an old server with a probability of 2 in 4,099. Missing a share by 5 % takes 6
-     * such clients among 100, or 17 among 333, which has a probability below 1e-10.
+     * During a rebalance, the two old servers keep one each of the 4,099 slots in the lookup table, so a reconnecting
+     * client rarely returns to them. The test's 5 % tolerance is exceeded only if 6 of 100 clients return, or 17 of
+     * 333. The probability of that is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({
@@ -69,7 +73,7 @@ abstract class RebalanceCases {
         "nat, maglev, 300, 7004",
         "dsr, maglev, 300, 7005"
     })
-    void a_third_server_gets_its_share_after_a_third_of_the_connections_is_reset(
+    void rebalancing_moves_a_third_of_the_connections_to_a_newly_added_third_server(
             String mode, String algorithm, int count, int port) {
         String vip = mode.equals("dsr") ? Office.VIP.v4() : Office.SPARE.v4();
         String proxy =
@@ -115,7 +119,7 @@ abstract class RebalanceCases {
     /** Clients that send one request, and then wait silently. */
     private final class Clients implements AutoCloseable {
 
-        /** The name of each connection's server. */
+        /** Maps each open connection to the name of its server. */
         final Map<Conversation, String> open = new ConcurrentHashMap<>();
 
         final AtomicInteger reconnected = new AtomicInteger();

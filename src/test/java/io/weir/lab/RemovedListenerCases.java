@@ -53,7 +53,7 @@ abstract class RemovedListenerCases {
     }
 
     @Test
-    void a_connection_survives_when_its_interface_loses_one_listener_at_a_restart_and_the_last_at_a_reload()
+    void a_connection_survives_if_a_restart_and_then_a_reload_remove_the_two_listeners_of_its_interface()
             throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");

@@ -81,7 +81,7 @@ class ResetBothEndsTest {
     @ParameterizedTest
     @ValueSource(strings = {"generic", "tc"})
     @Order(1)
-    void the_idle_timeout_resets_both_ends_of_idle_connections_only_and_makes_room_for_new_ones(String xdpMode)
+    void the_idle_timeout_resets_both_ends_of_idle_connections_so_a_full_target_accepts_new_ones(String xdpMode)
             throws IOException {
         configure(RESETTING_IDLE, xdpMode);
         assertThat(weir.attachedAs("eth0")).isEqualTo(xdpMode);

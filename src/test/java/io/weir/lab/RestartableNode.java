@@ -49,7 +49,7 @@ final class RestartableNode {
         }
     }
 
-    /** Starts the node, and waits until it forwards packets. No other process of the node may be running. */
+    /** Starts the node, and waits until it forwards packets. The node must not be running already. */
     void start(String config) {
         process = Optional.of(begin(config));
         process().await(line -> line.contains(" ready: "));

@@ -144,7 +144,7 @@ class RevisionsTest {
     @Test
     @Order(5)
     void the_peer_reverts_an_unconfirmed_change_if_the_node_that_made_it_dies() throws IOException {
-        // Even on a slow machine, the time must suffice to apply the change, kill the node and open a connection.
+        // Even on a slow machine, the 6 s must be enough to apply the change, kill the node and open a connection.
         assertThat(apply(PROXIES, ", \"confirm-sec\": 6")).contains("it is rolled back in 6 s");
         NODES[1].kill();
         assertThat(ask(2)).isEqualTo("web1");

@@ -97,7 +97,7 @@ class ServersOnNodesTest {
         connect(client, CROSS_FAMILY);
         connect(client, WITH_HEADER);
         Await.until("the backup has all connections as shadows", () -> {
-            askAll("at first"); // keep sending, since DSR establishes a UDP flow only after 1 s of traffic
+            askAll("at first"); // repeated, because DSR needs 1 s of traffic to establish a UDP flow
             return shadows(second) == open.size() || connections(second) > 0;
         });
         askAll("with shadows");

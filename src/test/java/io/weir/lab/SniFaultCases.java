@@ -206,7 +206,7 @@ abstract class SniFaultCases {
                 .formatted(hook, packets));
     }
 
-    /** Waits until a packet was dropped, and lets the next ones pass. */
+    /** Waits until the host's firewall has dropped a packet, and then removes the drop rule. */
     private static void awaitLoss(Host host) {
         Await.until(
                 "a packet is lost", () -> !host.run("nft list table inet loss").contains("packets 0 "));

@@ -22,7 +22,7 @@ final class Switch {
         return host;
     }
 
-    /** Connects a host with an address of each family, in a /24 and a /64. */
+    /** Connects a host to the switch, and gives it an IPv4 address (/24) and an IPv6 address (/64). */
     Link connect(Host host, At at) {
         return connect(host, at.v4() + "/24", at.v6() + "/64");
     }

@@ -43,7 +43,7 @@ abstract class TopCases {
                         line -> line.replaceAll("\u001b\\[[?0-9;]*[a-zA-Z]", "").length() <= 60);
     }
 
-    /** Returns the printed terminal settings. Their line can also contain the terminal's echo of the typed keys. */
+    /** Extracts the output of {@code stty -g} from the page. The same line may also contain echoed key presses. */
     private static String modes(String when, String page) {
         Matcher modes = Pattern.compile(when + "=([0-9a-f:]+)=").matcher(page);
         assertThat(modes.find())

@@ -83,7 +83,7 @@ abstract class TraceCases {
 
     @Test
     @Order(22)
-    void a_trace_is_exclusive_and_rate_limited_and_stops_when_the_command_is_killed() {
+    void only_one_trace_runs_at_a_time_and_it_is_rate_limited_and_stops_when_its_command_is_killed() {
         weir.awaitNoTrace();
         Program first = weir.start(List.of(), "trace", "--client", STRANGER);
         first.await(line -> line.contains("tracing"));
@@ -140,7 +140,8 @@ abstract class TraceCases {
                         String.join(" ", weir.words("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
                                 + " | tshark -r - -T fields -e frame.comment");
         piped.await(line -> line.contains("tracing"));
-        // The kernel might choose the port of an open connection to the same target, which Weir would refuse.
+        // Use a fixed, unused client port. The kernel might pick the port of an open connection to the same target, and
+        // Weir would refuse that conflict.
         InetSocketAddress unused = new InetSocketAddress(Site.CLIENT_V4, 27_000);
         site.lab()
                 .closes(Conversation.tcp(site.client(), unused, Site.VIP_V4, 91, 10_000))

@@ -81,10 +81,9 @@ final class Weir {
     }
 
     /**
-     * Waits until the data path has discarded its cached next hops, so that it uses the host's current MTUs and routes.
-     * The node discards the cache after every route change. It may already have done so for the caller's change, and
-     * then there would be nothing to wait for. So this method adds and removes a dummy route to trigger another
-     * discard.
+     * Waits until the data path has flushed its next hop cache, so that it uses the host's current MTUs and routes. The
+     * node flushes the cache after every route change, but the flush for the caller's change may already be over. This
+     * method therefore adds and removes a dummy route, and waits for the flush that follows.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");
@@ -92,7 +91,7 @@ final class Weir {
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }
 
-    /** The number of packets counted against the trace's limit in the most recent second with traced packets. */
+    /** Returns the counter of the trace's rate limit: the packets in the last second in which any were traced. */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
     }
@@ -165,8 +164,8 @@ final class Weir {
     }
 
     /**
-     * Runs a command line on this host inside the test's JVM. With {@code -v} it starts a process, because that option
-     * changes the log level of the whole JVM.
+     * Runs a weir command on this host, inside the test's JVM. A command with {@code -v} gets its own process instead,
+     * because that option would change the log level of the whole JVM.
      */
     Program.End command(String... arguments) {
         return List.of(arguments).contains("-v") ? start(List.of(), arguments).end() : host.weir(arguments);

@@ -147,7 +147,7 @@ class AttachTest {
     }
 
     @Test
-    void only_the_current_namespaces_interfaces_are_visible() throws Exception {
+    void only_interfaces_in_the_current_network_namespace_are_visible() throws Exception {
         inside(() -> {
             assertThat(NetworkInterfaces.all()).containsOnlyKeys("lo", "left");
             assertThat(NetworkInterfaces.name(NetworkInterfaces.index("left").orElseThrow()))

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the probes against the running kernel. On a kernel without TCX, run it with load-on.sh --test. */
+/** Tests the feature probes against the running kernel. To test a kernel without TCX, use load-on.sh --test. */
 @KernelTest
 class KernelProbesTest {
 
@@ -52,7 +52,7 @@ class KernelProbesTest {
     }
 
     @Test
-    void a_kernel_that_reports_an_old_release_keeps_its_features_with_the_capabilities_of_the_service() {
+    void the_services_capabilities_suffice_to_detect_all_features_even_if_uname_reports_an_old_kernel() {
         assertThat(report("setarch", "--uname-2.6", "setpriv", "--bounding-set=-all,+bpf,+net_admin,+net_raw,+perfmon"))
                 .startsWith("2.6.")
                 .endsWith(" " + TcHook.Kind.ofKernel() + " missing: []");

@@ -54,7 +54,7 @@ class KernelTypesTest {
      * BTF.
      */
     @Test
-    void the_data_path_has_relocations_only_for_kernel_types_in_the_reduced_btf() throws IOException {
+    void the_reduced_btf_contains_every_kernel_type_that_the_data_path_needs() throws IOException {
         assertThat(ObjectFiles.NAMES).doesNotContain("weir_lost");
         StringBuilder sources = new StringBuilder();
         try (Stream<Path> files = Files.walk(Path.of("bpf"))) {
