@@ -131,7 +131,7 @@ class HiddenFieldsTest {
                                 type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
-                // BackupMarks attaches its field to the lists of the three records of Snapshot.
+                // BackupMarks is not a record. It attaches a hidden field to the target lists in a Snapshot.
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
                         .map(Class::getName)
                         .toList());

@@ -19,7 +19,7 @@ final class PackageFormatsTest {
     private static final String RPM = "weir-1.2.3-1.aarch64.rpm";
     private static final String TARBALL = "weir-1.2.3-linux-arm64.tar.gz";
 
-    /** The arguments are the build directory and the umask. */
+    /** A script that builds the packages. Its arguments are the build directory and the umask. */
     private static final String BUILD = """
             ROOT=$PWD TARGET=$1
             export SOURCE_DATE_EPOCH=1700000000
@@ -53,7 +53,7 @@ final class PackageFormatsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {DEB, RPM, TARBALL})
-    void a_package_does_not_depend_on_the_build_directory_or_the_umask(String file) {
+    void a_package_is_identical_for_any_build_directory_and_umask(String file) {
         assertThat(first.resolve(file)).hasSameBinaryContentAs(second.resolve(file));
     }
 
@@ -82,7 +82,7 @@ final class PackageFormatsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"PREIN", "POSTIN", "PREUN", "POSTUN"})
-    void rpm_macro_expansion_leaves_the_shared_functions_unchanged(String scriptlet) throws Exception {
+    void rpm_macro_expansion_leaves_the_lifecycle_script_unchanged(String scriptlet) throws Exception {
         assertThat(queryRpm("%{" + scriptlet + "}")).contains(Files.readString(Path.of("packaging/lifecycle.sh")));
     }
 

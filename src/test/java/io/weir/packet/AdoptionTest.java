@@ -97,7 +97,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void migration_copies_an_open_sni_flow_that_started_at_the_same_time_as_the_flow_it_replaced() {
+    void migration_copies_an_open_sni_flow_even_if_an_ended_flow_has_the_same_port_and_start_time() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);

@@ -99,7 +99,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_flow_is_probed_three_times_after_a_takeover_and_again_after_a_fin() {
+    void an_idle_flow_gets_three_tcp_probes_after_a_takeover_and_three_more_after_a_fin() {
         runReplicating(Family.V4, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             report(story, peerFlow(story), 0);

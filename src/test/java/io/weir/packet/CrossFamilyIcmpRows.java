@@ -47,10 +47,10 @@ final class CrossFamilyIcmpRows {
      */
     private static final int[] POINTERS_TO_V4 = {0, 1, NONE, NONE, 2, 2, 9, 8};
 
-    /** @param rest the second word of the header, which holds an MTU or a pointer */
+    /** An ICMP header. {@code rest} is its second 32-bit word, which holds an MTU or a pointer. */
     private record Header(int type, int code, int rest) {}
 
-    /** @param translated empty if the error must be dropped */
+    /** An ICMP header and its expected translation. The translation is empty if the error must be dropped. */
     private record Mapping(Header original, Optional<Header> translated) {}
 
     private CrossFamilyIcmpRows() {}

@@ -186,8 +186,8 @@ final class CrossFamilyRows {
     }
 
     /**
-     * Returns a different address. For IPv6, two 32-bit words are swapped, so that the new address has the same hash in
-     * a flow record as the original.
+     * Returns a different address. Flow records store a hash of an IPv6 address, so for IPv6 this method causes a hash
+     * collision by swapping two 32-bit words.
      */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4

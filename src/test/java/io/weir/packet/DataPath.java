@@ -335,7 +335,7 @@ public final class DataPath implements AutoCloseable {
         return surroundings.tap().take();
     }
 
-    /** Runs the program of {@code weir explain} for a connection that arrives from the clients' side. */
+    /** Runs the BPF program behind {@code weir explain} for a connection that arrives on the clients' interface. */
     Prediction explain(Question question) {
         IndexLookup nameless = new IndexLookup() {
             @Override

@@ -30,9 +30,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests two CPUs that handle packets of the same connections in a flow table with sixteen buckets. Connections start
- * and end constantly, so flow records are reused while packets read them. No packet may go to a wrong target or be
- * partly rewritten.
+ * Tests two CPUs that handle packets of the same connections, with a flow table of only sixteen buckets. Connections
+ * start and end constantly, so one CPU reuses flow records while the other reads them. No packet may go to a wrong
+ * target or be partly rewritten.
  */
 @KernelTest
 class FlowRaceTest extends SurroundedTest {

@@ -204,7 +204,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void after_its_partial_client_hello_is_evicted_a_client_must_resend_all_of_it_or_gets_an_rst() {
+    void a_client_whose_partial_client_hello_was_evicted_is_reset_unless_it_resends_the_whole_hello() {
         times(1, random -> {
             Caller reading = new Caller(story);
             Caller calling = reading.next();
@@ -265,7 +265,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_syn_cookie_stays_valid_until_the_timeout_for_receiving_the_client_hello() {
+    void a_syn_cookie_stays_valid_for_the_whole_client_hello_timeout() {
         times(1, random -> {
             Caller caller = new Caller(story);
             path.hellos().configure(8 * 32_000, true); // set the ClientHello timeout to 8 default SYN cookie periods

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests {@code :on-idle :reset}, with which the expiry timer ends a TCP connection that has exceeded its timeout. */
+/** Tests {@code :on-idle :reset}, which makes the expiry timer reset TCP connections after their idle timeout. */
 @KernelTest
 class IdleResetTest extends SurroundedTest {
 
@@ -160,7 +160,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_connection_is_reset_even_if_its_timeout_is_longer_than_flow_records_are_normally_kept() {
+    void an_idle_connection_is_reset_even_if_its_timeout_exceeds_the_normal_lifetime_of_a_flow_record() {
         run(Family.V4, story -> {
             int timeout = Setup.TCP_MEMORY_SECONDS + 100;
             story.pool(resetting(timeout));
@@ -172,7 +172,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void the_idle_timeout_of_a_dead_peers_connection_starts_only_when_this_node_sees_a_packet() {
+    void after_a_takeover_the_idle_timeout_starts_only_when_this_node_sees_a_packet_of_the_connection() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT));
             story.carriedByPeer(TCP);
@@ -209,7 +209,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_operators_deletion_reported_by_a_peer_ends_the_connection_even_if_it_is_active_on_this_node() {
+    void a_connection_that_an_operator_deletes_on_a_peer_ends_even_if_it_is_active_on_this_node() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, TIMEOUT / 2.0);

@@ -14,7 +14,7 @@ import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 
-/** Test cases for a node in a cluster that gets a connection's packets before the peer's replica of it. */
+/** Test cases in which a connection's packets reach this node before a peer has replicated the connection. */
 final class LateReplicaRows {
 
     /** The offset of the field "seen" in struct failure_mark. */
@@ -63,7 +63,10 @@ final class LateReplicaRows {
                         .counting(FLOW_PENDING, CONNECTION_UNKNOWN));
     }
 
-    /** Turns replication on, and fills "failure_marks" with marks of other connections that are this old. */
+    /**
+     * Enables replication. Also fills the map "failure_marks", which records when each unknown connection was first
+     * seen, with dummy entries of the given age.
+     */
     private static void joinCluster(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
             settings.writeReplicates(true);

@@ -178,9 +178,9 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // The target sent data without a handshake. That suggests that this client port is
-                            // connected to the target directly, not through the VIP. The direct connection may have
-                            // ended, so the repeated SYN still goes to TARGET until another target is available.
+                            // The target sent data without a handshake, so this client port seems to have a direct
+                            // connection to TARGET. A repeated SYN therefore prefers another target. If there is none,
+                            // the SYN still goes to TARGET, because that connection may have ended.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

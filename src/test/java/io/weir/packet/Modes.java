@@ -30,7 +30,7 @@ import java.util.Set;
  * @param flags the bits of {@code enum service_flag}
  * @param sources the hosts whose addresses are used as NAT source addresses
  * @param ports the number of NAT source ports, starting at {@link #FIRST_PORT}
- * @param vips the first VIP of the listeners; set only if the listeners translate between IPv4 and IPv6
+ * @param vips the VIP that is the NAT source address when translating between IPv4 and IPv6; at most one element
  */
 public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort, List<Role> vips) {
 

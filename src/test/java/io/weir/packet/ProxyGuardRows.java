@@ -26,10 +26,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes, which protect targets that expect the PROXY protocol. Once a target has closed its
- * socket, a client's packet could open a new connection to the target, for which Weir sends no PROXY header. So
- * whenever the socket may be closed, the data path replaces the client's packet with a guard probe. The probe is an
- * empty SYN-ACK, and tests whether the target still has the old connection.
+ * Test cases for guard probes, which protect targets that expect the PROXY protocol. After a target has closed its
+ * socket, a client's packet could open a new connection to it. That connection would lack Weir's PROXY header. So if
+ * the socket may be closed, the data path replaces the client's packet with a guard probe. The probe is an empty
+ * SYN-ACK that tests whether the target still has the old connection.
  */
 final class ProxyGuardRows {
 

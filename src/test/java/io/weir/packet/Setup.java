@@ -48,8 +48,8 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * The jiffies per second that the tests configure in the data path. Real jiffies tick far more slowly, so by this
-     * rate almost no time passes during a test. Tests age flows explicitly instead.
+     * The clock rate, in jiffies per second, that the tests configure in the data path. The kernel's real rate is far
+     * lower, so the data path sees almost no time pass during a test. Tests age flows explicitly instead.
      */
     public static final int HZ = 1_000_000;
 

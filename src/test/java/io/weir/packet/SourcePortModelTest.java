@@ -254,9 +254,9 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Advances the clock by 0.3 s, which is too short for any handshake to time out during the test. The clock
-         * stands still while a connection in stage CLOSED holds a source port. If it advanced, a packet could arrive a
-         * second after that connection's RST, and would reopen the connection.
+         * Advances the clock by 0.3 s, which is too short for any handshake to time out during the test. Does nothing
+         * while a connection in stage CLOSED holds a source port, because a packet that arrives a second after the RST
+         * would reopen that connection.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

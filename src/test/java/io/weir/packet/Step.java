@@ -161,7 +161,7 @@ public final class Step {
         answered(Reason.REJECTED, answer);
     }
 
-    /** Expects that the packet was consumed for this reason, and that this frame is sent instead. */
+    /** Expects the data path to count this reason code, and to send {@code answer} in place of the packet. */
     void answered(Reason reason, byte[] answer) {
         noting(reason);
         check(Hook.Verdict.SENT, answer);

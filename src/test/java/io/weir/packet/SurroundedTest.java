@@ -26,7 +26,7 @@ abstract class SurroundedTest {
         run(family, Hook.XDP, Row.ROOMY, test);
     }
 
-    /** @param room the capacity of the flow table */
+    /** Runs a test at the given hook, on a data path whose flow table holds {@code room} flows. */
     static void run(Family family, Hook hook, int room, Consumer<Story> test) {
         withDataPath(room, path -> {
             Story story = new Story(family, hook, path);

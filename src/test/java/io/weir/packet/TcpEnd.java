@@ -69,7 +69,7 @@ final class TcpEnd {
         return segment(sent, sent);
     }
 
-    /** Returns whether the segment has to be acknowledged. */
+    /** Receives and checks a segment. Returns whether the segment must be acknowledged. */
     boolean receive(Tcp segment) {
         int from = segment.sequence() - peerIsn - 1;
         int to = from + segment.data().length;

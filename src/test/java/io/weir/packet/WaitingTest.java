@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the queue in which fragments wait for the first fragment of their datagram, and segments wait for the ACK of a
- * PROXY header.
+ * Tests the queue for packets that arrive too early. An IP fragment waits there for the first fragment of its datagram.
+ * A TCP segment waits there until the target has acknowledged the PROXY header.
  */
 @KernelTest
 class WaitingTest extends SurroundedTest {

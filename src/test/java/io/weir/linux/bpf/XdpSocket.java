@@ -84,7 +84,7 @@ public final class XdpSocket implements AutoCloseable {
     private final MemorySegment released;
     private int handed;
 
-    /** @param interfaceIndex an interface in the calling thread's namespace */
+    /** Opens a socket on an interface in the calling thread's network namespace. */
     public XdpSocket(int interfaceIndex, int frameBytes) {
         try {
             register();

@@ -287,7 +287,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_check_latencies_of_a_removed_target_are_discarded_without_a_scrape() throws Exception {
+    void the_check_latencies_of_a_removed_target_are_discarded_even_if_no_metrics_are_scraped() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         Map<?, ?> latencies = assertThat(probes.latencies())
                 .extracting("targets", InstanceOfAssertFactories.MAP)

@@ -18,7 +18,10 @@ class HookScheduleTest {
     private boolean isApiUp = true;
     private boolean takeHasEffect = true;
 
-    /** Runs the schedule against a simulated cloud until a time in seconds. Returns each call with its time. */
+    /**
+     * Runs the schedule against a simulated cloud until second {@code end}, and returns each hook call with its time. A
+     * "status" call checks whether the addresses are routed to this node, and a "take" call moves them here.
+     */
     private List<String> runUntil(long end) {
         List<String> calls = new ArrayList<>();
         for (; second <= end; second++) {
@@ -40,7 +43,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_new_master_takes_the_addresses_at_once_and_then_checks_at_growing_intervals() {
+    void a_new_master_takes_the_addresses_at_once_and_then_checks_their_status_at_growing_intervals() {
         assertThat(runUntil(0)).containsExactly("status 0", "take 0");
         assertThat(schedule.failure()).isEmpty();
         assertThat(runUntil(35))
@@ -48,13 +51,13 @@ class HookScheduleTest {
     }
 
     @Test
-    void addresses_that_are_already_routed_here_are_not_taken() {
+    void take_is_not_called_if_the_addresses_are_already_routed_to_this_node() {
         isHere = true;
         assertThat(runUntil(60)).isNotEmpty().allMatch(call -> call.startsWith("status"));
     }
 
     @Test
-    void a_late_take_of_the_previous_master_is_undone_by_an_early_check() {
+    void a_new_master_quickly_retakes_the_addresses_if_a_delayed_call_of_the_old_master_moves_them() {
         runUntil(1);
         isHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
@@ -62,14 +65,14 @@ class HookScheduleTest {
     }
 
     @Test
-    void addresses_that_stay_with_the_loser_of_a_split_come_back_at_the_next_periodic_check() {
+    void after_a_split_brain_the_remaining_master_retakes_the_addresses_at_its_next_periodic_check() {
         runUntil(95);
         isHere = false;
         assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
     }
 
     @Test
-    void a_failing_api_is_retried_with_backoff_and_reported_until_status_succeeds() {
+    void a_failed_take_call_is_retried_with_backoff_and_reported_until_a_status_call_succeeds() {
         isApiUp = false;
         assertThat(runUntil(35))
                 .filteredOn(call -> call.startsWith("take"))
@@ -84,7 +87,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_take_that_succeeds_without_effect_is_a_failure_and_is_repeated_with_backoff() {
+    void a_take_call_that_exits_with_0_but_moves_no_address_is_reported_and_retried_with_backoff() {
         takeHasEffect = false;
         assertThat(runUntil(25))
                 .filteredOn(call -> call.startsWith("take"))

@@ -43,7 +43,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_single_node_owns_all_VIPs_and_source_addresses_except_loopback_and_node_addresses() {
+    void a_standalone_node_owns_all_VIPs_and_nat_source_addresses_except_loopback_and_node_addresses() {
         assertThat(select("")).isEqualTo(ALL);
     }
 
@@ -58,14 +58,14 @@ class MasterAddressesTest {
     }
 
     @Test
-    void the_master_of_only_some_instances_owns_the_addresses_on_its_interfaces() {
+    void a_node_that_is_master_of_only_some_vrrp_instances_owns_only_the_addresses_on_its_interfaces() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(select(FIFO)).containsExactly(HELD);
     }
 
     @Test
-    void a_node_with_a_peer_but_no_role_reports_owns_the_addresses_on_its_interfaces() {
+    void a_node_with_a_peer_owns_only_the_addresses_on_its_interfaces_if_its_vrrp_role_is_unknown() {
         assertThat(select(":cluster {:enabled true}")).containsExactly(HELD);
         isVrrpRunning = true;
         assertThat(select("")).containsExactly(HELD);
@@ -81,7 +81,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_role_from_before_a_restart_does_not_count_without_keepalived() {
+    void a_vrrp_role_saved_before_a_restart_is_ignored_if_keepalived_is_not_running() {
         roles = Map.of("clients", new Master(STARTED - 1));
         assertThat(select(FIFO)).isEmpty();
     }

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests how sources are followed, with real files and a simulated DNS. */
+/** Tests the discovery of targets from files and from SRV records. The files are real, and DNS is simulated. */
 class DiscoveryTest {
 
     private static final String SRV = "srv:_a._tcp.test";
@@ -67,7 +67,7 @@ class DiscoveryTest {
             return CompletableFuture.completedFuture(answer);
         }
 
-        /** Each record has a priority, a weight, a port, a host, and the addresses of the additional section. */
+        /** Sets the SRV answer. Each comma-separated record is {@code PRIORITY WEIGHT PORT HOST [ADDRESS...]}. */
         void serve(String records) {
             answer = new ServiceAnswer.Found(Stream.of(records.split(", "))
                     .map(record -> List.of(record.split(" ")))
@@ -101,7 +101,7 @@ class DiscoveryTest {
                 .collect(Collectors.joining(" "));
     }
 
-    /** Each result has an endpoint, its weight and its tier. */
+    /** Each row has SRV records, and then the expected targets as {@code ENDPOINT=WEIGHT/TIER}. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             20 1 80 a. 10.0.0.1, 5 2 80 b. 10.0.0.2, 7 3 80 c. 10.0.0.3 | 10.0.0.2:80=2/0 10.0.0.3:80=3/1 10.0.0.1:80=1/2
@@ -122,7 +122,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_target_keeps_its_addresses_if_the_additional_section_omits_them_and_its_lookup_fails() {
+    void an_srv_target_keeps_addresses_that_a_new_answer_omits_if_the_lookup_of_its_host_name_fails() {
         dns.serve("1 5 80 a. 10.0.0.1 2001:db8::1, 1 5 80 b. 10.0.0.2");
         try (Discovery discovery = discovery()) {
             startSrv(discovery);
@@ -130,7 +130,7 @@ class DiscoveryTest {
             dns.serve("1 7 80 a. 10.0.0.1, 1 7 80 b.");
             clock.addAndGet(30_000);
             Await.until("the lookups have failed", () -> !discovery.outages().isEmpty());
-            discovery.poll(); // waits for the poll that is still reporting
+            discovery.poll(); // waits until the background poll has published its result
 
             assertThat(text(discovery.listings().get(SRV)))
                     .isEqualTo("10.0.0.1:80=7/0 10.0.0.2:80=7/0 [2001:db8::1]:80=7/0");
@@ -138,7 +138,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void an_answer_with_too_many_targets_changes_nothing() {
+    void an_srv_answer_with_too_many_targets_is_reported_and_the_previous_targets_are_kept() {
         dns.serve("1 5 80 a. 10.0.0.1");
         try (Discovery discovery = discovery()) {
             startSrv(discovery);
@@ -155,7 +155,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_restart_uses_the_stored_targets_unless_their_file_is_cut_short() throws IOException {
+    void a_restart_without_dns_uses_the_cached_targets_unless_the_cache_file_is_truncated() throws IOException {
         dns.serve("1 5 80 a. 10.0.0.1, 2 6 81 b. 2001:db8::1");
         Map<String, Listing> before;
         try (Discovery discovery = discovery()) {
@@ -198,7 +198,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_blocked_file_system_raises_an_outage_and_delays_neither_other_sources_nor_the_stop() throws IOException {
+    void a_hung_file_system_is_reported_and_does_not_delay_other_target_sources_or_shutdown() throws IOException {
         replace("10.0.0.9:80\n");
         dns.serve("1 5 80 a. 10.0.0.1");
         AtomicBoolean isBlocked = new AtomicBoolean();
@@ -296,7 +296,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_reload_reads_a_new_file_although_the_running_poll_skips_it() throws IOException {
+    void a_reload_reads_a_replaced_target_file_at_once_even_if_a_periodic_poll_is_in_progress() throws IOException {
         replace("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 
@@ -321,7 +321,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_change_waits_for_the_lookups_of_its_new_names_but_at_most_a_second() throws IOException {
+    void a_changed_target_file_takes_effect_once_its_new_host_names_resolve_or_after_one_second() throws IOException {
         replace("10.0.0.1:80\n");
         WatchedSource source = watchedFile();
 
@@ -353,7 +353,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void the_swap_of_a_link_on_the_path_is_followed_as_in_a_kubernetes_config_map() throws IOException {
+    void a_target_file_is_reread_if_a_symlink_in_its_path_is_replaced_as_kubernetes_does() throws IOException {
         for (int version = 1; version <= 2; version++) {
             Files.writeString(
                     Files.createDirectory(directory.resolve("v" + version)).resolve("web"),
@@ -373,7 +373,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void removed_targets_are_remembered_for_a_limited_time_and_in_limited_number() throws IOException {
+    void the_list_of_removed_targets_is_limited_in_size_and_its_entries_expire() throws IOException {
         replace("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
         for (int host = 1; host <= 3; host++) {

@@ -172,7 +172,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_paging_cursor_still_works_after_the_cached_connection_list_was_evicted_or_expired() {
+    void a_paging_cursor_still_works_after_the_cached_connection_list_has_been_discarded() {
         track(IntStream.rangeClosed(1, 100));
         IntStream.of(10, 20, 30, 40, 50).forEach(port -> after(port, 1));
         assertThat(ports(after(21, 1))).containsExactly(22);

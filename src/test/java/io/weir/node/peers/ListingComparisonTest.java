@@ -16,13 +16,19 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Simulates two nodes that exchange the hashes of their lists once a second. The window is 20 s. */
+/**
+ * Simulates two nodes that exchange the hashes of their discovered target lists once a second. A difference is reported
+ * after it has lasted for 20 s.
+ */
 class ListingComparisonTest {
 
     private static final NodeId PEER = new NodeId("peer");
     private static final String SOURCE = "file:web";
 
-    /** Returns the seconds in which this node reports a difference. The arguments give each node's list by second. */
+    /**
+     * Returns the seconds at which this node reports a difference. Each argument maps a second to the version of the
+     * target list that one node has at that time.
+     */
     private static List<Integer> alarms(IntUnaryOperator here, IntUnaryOperator there) {
         ListingComparison self = new ListingComparison();
         ListingComparison peer = new ListingComparison();
@@ -50,19 +56,19 @@ class ListingComparisonTest {
     }
 
     @Test
-    void nodes_that_follow_constant_changes_with_a_delay_do_not_differ() {
+    void no_difference_is_reported_if_the_target_list_keeps_changing_and_one_node_lags_by_10_seconds() {
         assertThat(alarms(second -> second, second -> second - 10)).isEmpty();
         assertThat(alarms(second -> second - 10, second -> second)).isEmpty();
     }
 
     @Test
-    void a_peer_that_misses_a_change_differs_after_the_window_until_it_catches_up() {
+    void a_peer_that_misses_a_change_is_reported_after_20_seconds_and_until_it_catches_up() {
         assertThat(alarms(second -> second < 30 ? 1 : 2, second -> second < 70 ? 1 : 2))
                 .isEqualTo(IntStream.range(50, 70).boxed().toList());
     }
 
     @Test
-    void a_peer_that_never_had_the_same_list_differs_after_the_window() {
+    void a_peer_that_never_had_the_same_target_list_is_reported_after_20_seconds() {
         assertThat(alarms(_ -> 1, _ -> 2)).startsWith(20).hasSize(80);
     }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests for which replicas a node asks for a target index. */
+/** Tests when a node assigns a BPF map index to the target of a connection that a peer has replicated. */
 class ReplicaTargetsTest {
 
     private static final String PROXIES = """
@@ -65,7 +65,7 @@ class ReplicaTargetsTest {
         "TCP, web,   127.0.0.1, 80, ''",
         "TCP, web,   fe80::1%eth0, 80, ''"
     })
-    void only_a_connection_that_this_node_can_continue_gets_its_target(
+    void a_target_index_is_requested_only_for_connections_that_this_node_could_take_over(
             Protocol protocol, String proxy, String address, int port, String expected) {
         Flow.Peer client = new Flow.Peer(Endpoint.of("198.51.100.1", 1).address(), 40_000);
         Flow.Peer vip = new Flow.Peer(Endpoint.of("192.0.2.1", 80).address(), 80);
@@ -82,7 +82,7 @@ class ReplicaTargetsTest {
     }
 
     @Test
-    void a_freed_target_is_restored_if_a_replica_uses_it() {
+    void a_target_whose_index_was_freed_gets_a_new_index_if_a_replicated_flow_still_uses_the_target() {
         Snapshot before = snapshot(Map.of(1, USED, 2, Endpoint.of("10.0.0.9", 80)));
 
         targets.changed(before, snapshot(Map.of(1, USED)));

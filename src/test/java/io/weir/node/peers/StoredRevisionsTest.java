@@ -184,7 +184,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_missing_revision_directory_prevents_startup_even_if_the_last_run_revision_is_unknown() throws IOException {
+    void startup_fails_without_the_revision_directory_even_if_the_last_revision_id_is_lost() throws IOException {
         Revision running = runWithList();
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);

@@ -48,7 +48,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rebalances with a real engine, an in-memory data path and a simulated clock. Target n is 10.0.0.n:8080. */
+/**
+ * Tests rebalancing, which resets connections of overloaded targets and steers new connections to the other targets.
+ * The tests use a real engine, an in-memory data path and a simulated clock. Target n is 10.0.0.n:8080.
+ */
 class RebalanceTest {
 
     private static final String THREE = ":default-target [\"10.0.0.1:8080\" \"10.0.0.2:8080\" \"10.0.0.3:8080\"]";
@@ -60,7 +63,7 @@ class RebalanceTest {
 
     private final Rig rig = new Rig(Rig.OPEN, config(THREE));
 
-    /** The seed is fixed, because the tests assert bounds that hold only for most random choices. */
+    /** The seed is fixed, because a few random sequences would exceed the bounds that the tests assert. */
     private final Random hashes = new Random(1);
 
     private int nextPort = 1024;
@@ -73,7 +76,7 @@ class RebalanceTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10_000})
-    void clients_fill_the_new_target_whether_they_reconnect_immediately_or_later(int delayMs) {
+    void a_rebalance_gives_a_new_target_its_share_whether_clients_reconnect_at_once_or_later(int delayMs) {
         open(500, 500, 0);
         int[] before = table();
         RebalanceView result = run(start(), delayMs);
@@ -84,7 +87,7 @@ class RebalanceTest {
     }
 
     @Test
-    void several_new_targets_are_filled_by_their_exact_weights() {
+    void a_rebalance_distributes_connections_in_proportion_to_the_target_weights() {
         configure("""
                 :default-target [{:ip "10.0.0.1" :port 8080 :weight 1} {:ip "10.0.0.2" :port 8080 :weight 2}
                                  {:ip "10.0.0.3" :port 8080 :weight 3} {:ip "10.0.0.4" :port 8080 :weight 1}]""");
@@ -98,7 +101,7 @@ class RebalanceTest {
     }
 
     @Test
-    void clients_that_never_reconnect_cause_no_more_resets_than_planned_and_the_steering_times_out() {
+    void if_clients_never_reconnect_a_rebalance_resets_only_the_planned_connections_and_times_out() {
         open(150, 150, 0);
         int[] before = table();
         RebalanceView result = run(start(), Integer.MAX_VALUE);
@@ -109,7 +112,7 @@ class RebalanceTest {
     }
 
     @Test
-    void the_confirmed_number_of_resets_is_not_exceeded() {
+    void a_rebalance_resets_no_more_connections_than_the_caller_allows() {
         open(150, 150, 0);
         RebalanceView result = run(rig.rebalancer.start("web", 50, 20), 0);
         assertThat(result.reset()).isEqualTo(20);
@@ -117,7 +120,7 @@ class RebalanceTest {
     }
 
     @Test
-    void new_connections_that_fill_the_gap_save_resets() {
+    void a_rebalance_resets_nothing_if_new_connections_have_already_balanced_the_targets() {
         open(30, 30, 0);
         RunningRebalance rebalance = start();
         open(0, 0, 30);
@@ -125,7 +128,7 @@ class RebalanceTest {
     }
 
     @Test
-    void the_longest_idle_connections_are_reset_first_and_a_pause_allows_no_burst() {
+    void the_longest_idle_connections_are_reset_first_and_a_delayed_step_causes_no_burst_of_resets() {
         open(90, 0, 0);
         RunningRebalance rebalance = rig.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();
@@ -135,7 +138,7 @@ class RebalanceTest {
     }
 
     @Test
-    void each_route_is_counted_separately_and_persistent_routes_and_udp_are_left_out() {
+    void each_route_is_balanced_separately_and_udp_flows_and_routes_with_persistence_are_skipped() {
         configure(THREE + """
                  :source-routes [{:source "10.9.0.0/16" :targets ["10.0.0.1:8080" "10.0.0.2:8080"]}
                                  {:source "10.9.9.0/24" :targets ["10.0.0.1:8080" "10.0.0.2:8080"] :session-persistence true}]
@@ -156,14 +159,14 @@ class RebalanceTest {
     }
 
     @Test
-    void a_connection_limit_reduces_the_plan() {
+    void fewer_resets_are_planned_if_the_new_target_has_a_connection_limit() {
         open(50, 50, 0);
         rig.limits.put(index(3), 10);
         assertThat(plan().planned()).isEqualTo(10);
     }
 
     @Test
-    void a_failed_target_ends_the_steering_before_the_next_step() {
+    void steering_ends_as_soon_as_a_target_fails_without_waiting_for_the_next_rebalance_step() {
         RunningRebalance rebalance = steering();
         rig.engine
                 .submit(new Event.ForceHealth("web", target(3), Optional.of(false)))
@@ -173,7 +176,7 @@ class RebalanceTest {
     }
 
     @Test
-    void the_rebalance_stops_if_all_targets_fail_at_once_and_keep_their_weights() {
+    void a_rebalance_stops_if_all_targets_fail_at_once_even_though_their_weights_do_not_change() {
         RunningRebalance rebalance = steering();
         report(HealthTrack.Status.UNHEALTHY, 1, 2, 3);
         assertStopped(rebalance, "a target has failed");
@@ -188,7 +191,7 @@ class RebalanceTest {
     }
 
     @Test
-    void nothing_is_reset_if_the_kernel_refuses_the_steered_table() {
+    void no_connection_is_reset_if_the_kernel_refuses_the_lookup_table_that_steers_new_connections() {
         open(30, 30, 0);
         RunningRebalance rebalance = start();
         rig.dataplane.refuses = _ -> true;
@@ -197,7 +200,7 @@ class RebalanceTest {
     }
 
     @Test
-    void a_failure_to_restore_the_unsteered_table_is_reported_and_retried() {
+    void a_failure_to_restore_the_original_lookup_table_is_reported_and_retried() {
         int[] before = table();
         RunningRebalance rebalance = steering();
         open(0, 0, 30);
@@ -211,7 +214,7 @@ class RebalanceTest {
     }
 
     @Test
-    void an_exception_in_a_step_ends_the_steering_and_frees_the_proxy() throws IOException {
+    void an_exception_ends_the_rebalance_and_restores_the_original_lookup_table() throws IOException {
         int[] before = table();
         open(30, 30, 0);
         rig.flows.afterEnd = _ -> {
@@ -232,7 +235,7 @@ class RebalanceTest {
     }
 
     @Test
-    void another_proxy_with_the_same_targets_and_weights_keeps_its_table() {
+    void rebalancing_one_proxy_does_not_change_the_lookup_table_of_another_with_the_same_targets() {
         String other = "{:name \"other\" :listen {:interfaces [\"eth0\"] :address \"192.0.2.80\" :port 81} ";
         configure(THREE + "} " + other + THREE);
         open(30, 30, 0);
@@ -251,7 +254,7 @@ class RebalanceTest {
         "refusal, a new connection to 10.0.0.3:8080 has failed",
         "shutdown, node is stopping"
     })
-    void other_events_stop_the_rebalance_and_restore_the_table(String event, String message) {
+    void a_reload_failover_refused_connection_or_shutdown_stops_a_rebalance(String event, String message) {
         int[] before = table();
         RunningRebalance rebalance = steering();
         switch (event) {
@@ -267,7 +270,7 @@ class RebalanceTest {
     }
 
     @Test
-    void the_next_process_removes_the_steering_that_a_killed_process_left() {
+    void a_restart_restores_the_original_lookup_table_if_weir_was_killed_during_a_rebalance() {
         int[] before = table();
         steering();
         Desired desired = rig.engine.state().desired().orElseThrow();
@@ -281,7 +284,7 @@ class RebalanceTest {
     }
 
     @Test
-    void the_status_shows_the_steering_and_a_second_rebalance_is_refused_until_the_caller_disconnects()
+    void a_rebalance_shows_in_the_status_and_blocks_a_second_rebalance_until_its_caller_disconnects()
             throws IOException {
         open(500, 500, 0);
         try (Socket _ = post("rate=1")) {
@@ -307,13 +310,13 @@ class RebalanceTest {
         ":session-persistence {:timeout-sec 60}, back to its stored server",
         ":per-datagram true, :per-datagram"
     })
-    void a_proxy_is_refused_if_resets_would_be_useless_or_harmful(String keys, String message) {
+    void a_rebalance_is_refused_if_resets_would_be_useless_or_harmful(String keys, String message) {
         configure(THREE + " " + keys);
         assertThatThrownBy(this::start).hasMessageContaining(message);
     }
 
     @Test
-    void the_plan_warns_a_pair_that_does_not_replicate_its_connections() {
+    void a_rebalance_plan_has_a_warning_if_a_failover_pair_does_not_replicate_its_connections() {
         assertThat(plan().notes()).singleElement().asString().startsWith("without :sync-conntrack");
         rig.vips = Map.of();
         assertThat(plan().notes()).isEmpty();
@@ -346,7 +349,7 @@ class RebalanceTest {
         rig.engine.submit(new Event.ClearRateLimits()).join();
     }
 
-    /** Starts a rebalance through the admin API. The caller reads nothing. */
+    /** Starts a rebalance through the admin API, and returns the socket without reading the response. */
     private Socket post(String query) throws IOException {
         URI api = URI.create(rig.admin.url());
         Socket caller = new Socket(api.getHost(), api.getPort());
@@ -365,7 +368,7 @@ class RebalanceTest {
         return Rig.json(rig.get("/api/v1/health/web")).path("targets").findValuesAsText("reason");
     }
 
-    /** Starts a rebalance that steers to target 3, and has not reset anything yet. */
+    /** Returns a rebalance that already steers new connections to target 3, but has reset no connection yet. */
     private RunningRebalance steering() {
         open(30, 30, 0);
         RunningRebalance rebalance = start();
@@ -381,7 +384,7 @@ class RebalanceTest {
         assertThat(rig.openConnections()).isEqualTo(60);
     }
 
-    /** Runs a rebalance to its end. From the given time on, reset clients reconnect through the lookup table. */
+    /** Runs a rebalance to its end. Clients that were reset wait until {@code reconnectFromMs} to reconnect. */
     private RebalanceView run(RunningRebalance rebalance, int reconnectFromMs) {
         for (int absent = 0; ; nowMs += STEP_MS) {
             RebalanceView view = rebalance.step(nowMs);
@@ -413,7 +416,7 @@ class RebalanceTest {
         rig.operations.replace(ConfigFile.parse(config(keys), "web.edn"));
     }
 
-    /** Gives each target this many connections, which have been idle for 0, 1, 2 and more seconds. */
+    /** Opens {@code counts[i]} connections to target i + 1. Their idle times are 0 s, 1 s, 2 s and so on. */
     private void open(int... counts) {
         for (int i = 0; i < counts.length; i++) {
             for (int idle = 0; idle < counts[i]; idle++) {

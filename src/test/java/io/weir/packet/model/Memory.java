@@ -23,8 +23,8 @@ import java.util.TreeMap;
 final class Memory {
 
     /**
-     * The maximum number of flows per client port that cannot be evicted. Beyond this limit, new UDP flows from the
-     * port remain half-open, and therefore evictable.
+     * Once a client port has this many non-evictable flows, its new UDP flows stay half-open, so that they can be
+     * evicted.
      */
     private static final int UDP_FLOWS_OF_PORT = 16;
 

@@ -232,9 +232,8 @@ final class Model {
     }
 
     /**
-     * Whether a SYN that matches an existing flow reuses the target of that flow. If not, the caller chooses a new
-     * target. In that case, the existing flow stays in the table until the new handshake completes, provided that it is
-     * still open.
+     * Whether a SYN that matches an existing flow reuses that flow's target. If not, the caller chooses a new target.
+     * An existing flow that is still open stays in the table until the new handshake completes.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);

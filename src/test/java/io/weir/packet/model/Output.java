@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * The reverse path check for replies: whether the packet arrived on the interface that leads to its source address.
-     * A VLAN-tagged packet also passes if that interface is stacked on another one, as a VLAN device is.
+     * The reverse path check: whether a reply arrived on the interface that leads to its source address. A reply with a
+     * VLAN tag also passes if the route to its source uses a stacked interface, such as a VLAN device.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);

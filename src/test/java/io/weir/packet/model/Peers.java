@@ -43,8 +43,8 @@ final class Peers {
     }
 
     /**
-     * Adds a replica of a peer's flow. If this node is already forwarding the same connection, which it first saw
-     * mid-stream (PICKED_UP), this node becomes the flow's owner at once.
+     * Adds a replica of a peer's flow. This node may already forward the same connection without having seen its
+     * handshake (state PICKED_UP). In that case, this node becomes the flow's owner at once.
      */
     void put(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
         if (putShadow(owner, told, setup)
@@ -56,8 +56,8 @@ final class Peers {
     /**
      * Stores a replica of a peer's flow, and returns whether it was stored.
      *
-     * <p>This node may already forward the same flow itself. This node then stays the flow's owner if its own record is
-     * newer than the peer's, or was active recently. Otherwise the peer becomes the owner.
+     * <p>This node may have its own flow with the same key. If the targets differ, the newer flow wins. If they are the
+     * same, this node keeps its flow if it saw a packet more recently than the peer or within the last two seconds.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);

@@ -11,7 +11,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.packet.Packet;
 import io.weir.packet.Tables;
 
-/** The test model's result of parsing a frame: its header fields, or why the data path does not handle it. */
+/** A frame as parsed by the model. Holds the header fields, or the reason why the data path skips or drops it. */
 final class Reading {
 
     /** The maximum offset that the data path reads in a packet. */
