@@ -60,7 +60,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_forgotten_seed_address_is_still_contacted_but_is_not_reported_as_missing() {
+    void the_seed_address_of_a_forgotten_node_is_still_contacted_but_not_reported_as_missing() {
         missing.met(address(9));
 
         missing.forget(Set.of(address(3), address(9))::contains);

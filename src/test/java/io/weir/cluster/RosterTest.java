@@ -64,7 +64,7 @@ class RosterTest {
     }
 
     @Test
-    void connecting_to_an_existing_cluster_member_again_through_a_vip_is_refused() {
+    void a_second_connection_to_a_cluster_member_through_a_vip_is_refused() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);

@@ -19,19 +19,19 @@ class AddressHookKeyTest {
     }
 
     @Test
-    void the_hook_must_be_one_of_the_commands() {
+    void the_address_hook_must_name_a_configured_command() {
         assertThatThrownBy(() -> with(":address-hook \"cloud\""))
                 .hasMessageContainingAll("settings.address-hook", "there is no command \"cloud\"");
     }
 
     @Test
-    void the_hook_is_refused_together_with_BGP() {
+    void an_address_hook_is_refused_if_BGP_is_enabled() {
         assertThatThrownBy(() -> with(HOOK + " :bgp {:enabled true}"))
                 .hasMessageContainingAll("settings.address-hook", "remove :address-hook or :bgp");
     }
 
     @Test
-    void the_admin_api_may_keep_the_hook_but_not_set_or_change_it() {
+    void the_admin_api_cannot_set_or_change_the_address_hook() {
         assertThat(FilePaths.moved(with(HOOK), with(HOOK))).isEmpty();
         assertThat(FilePaths.moved(with(COMMANDS), with(HOOK))).containsOnlyKeys("settings.address-hook");
         assertThat(FilePaths.moved(with(HOOK), with(COMMANDS + " :address-hook \"check\"")))
@@ -39,7 +39,7 @@ class AddressHookKeyTest {
     }
 
     @Test
-    void a_revision_neither_contains_nor_changes_the_hook() {
+    void a_cluster_wide_configuration_neither_contains_nor_changes_the_address_hook() {
         assertThat(SharedText.of(with(HOOK))).doesNotContain("address-hook");
         assertThat(SharedText.ownChanges(with(COMMANDS).settings(), with(HOOK).settings()))
                 .containsOnlyKeys("settings.address-hook");

@@ -17,7 +17,7 @@ final class DefaultsTest {
     }
 
     @Test
-    void to_string_hides_the_api_key() {
+    void the_string_form_of_a_configuration_hides_the_api_key() {
         Desired desired =
                 ConfigFile.parse("{:proxies [] :settings {:admin-api {:api-key \"do-not-show\"}}}", "config.edn");
         assertThat(desired.settings().control().adminApi().apiKey()).contains("do-not-show");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class FlagsTest {
 
     @Test
-    void flags_give_the_same_configuration_as_a_file_with_one_proxy() {
+    void command_line_flags_give_the_same_configuration_as_a_file_with_one_proxy() {
         Desired fromFile = ConfigFile.parse("""
                 {:proxies [{:name "default"
                             :listen {:interfaces ["eth0" "eth1"] :port 443}

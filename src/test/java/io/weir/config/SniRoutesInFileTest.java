@@ -50,7 +50,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void a_diff_names_the_sni_route_when_the_first_is_added_or_the_last_is_removed() {
+    void a_diff_names_the_sni_route_when_a_proxy_gains_or_loses_its_only_sni_route() {
         Desired with = file.desired();
         Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
         assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))

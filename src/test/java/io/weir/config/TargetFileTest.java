@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the parser for files of targets, and the configuration keys of sources. In the rows, ~ is a newline. */
+/** Tests the parser for target files, and the keys {@code :srv} and {@code :file}. In test data, ~ is a newline. */
 class TargetFileTest {
 
     @TempDir
@@ -58,7 +58,7 @@ class TargetFileTest {
             ~ # generated~[]                                            | ''
             [{"targets": []}]                                           | ''
             """)
-    void both_formats_are_read(String text, String expected) throws Exception {
+    void a_target_file_can_be_plain_text_or_json(String text, String expected) throws Exception {
         assertThat(read(text)).isEqualTo(expected);
     }
 
@@ -104,7 +104,7 @@ class TargetFileTest {
     }
 
     @Test
-    void the_previous_ports_reveal_a_port_that_is_cut_short() throws Exception {
+    void a_last_line_without_a_newline_is_refused_if_its_port_is_a_prefix_of_a_known_port() throws Exception {
         assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no newline");
         assertThatThrownBy(() -> read("10.0.0.1:80", 80, 8080)).hasMessageContaining("line 1 has no newline");
         assertThat(read("10.0.0.1:80~", 8080)).isEqualTo("10.0.0.1:80=100");
@@ -112,14 +112,14 @@ class TargetFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a:1\r\n", "[{\"targets\":\r\n[\"a:1\"]}]\r\n"})
-    void files_from_windows_are_read(String text) throws Exception {
+    void a_target_file_may_have_a_byte_order_mark_crlf_and_utf_16(String text) throws Exception {
         assertThat(read("\ufeff" + text)).isEqualTo("a:1=100");
         Files.writeString(file(), "\ufeff" + text, StandardCharsets.UTF_16LE);
         assertThat(read(Set.of())).isEqualTo("a:1=100");
     }
 
     @Test
-    void a_missing_file_a_fifo_and_too_much_content_are_refused() throws Exception {
+    void a_target_file_is_refused_if_it_is_missing_too_large_or_a_fifo() throws Exception {
         assertThatThrownBy(() -> read(Set.of())).hasMessageStartingWith("cannot read " + file());
         assertThat(read("a:1~".repeat(1024))).isNotEmpty();
         assertThatThrownBy(() -> read("a:1~".repeat(1025))).hasMessageContaining("line 1025 exceeds the limit");
@@ -134,7 +134,7 @@ class TargetFileTest {
     }
 
     @Test
-    void sources_in_all_kinds_of_groups_are_written_as_they_were_read() {
+    void srv_and_file_targets_survive_a_round_trip_through_the_configuration_text() {
         Desired desired = ConfigFile.parse(config("""
                 :default-target [{:srv "_a._tcp.test" :dns-refresh-seconds 5 :optional true} {:file "web" :backup true} "file:80"]
                 :source-routes [{:source "10.0.0.0/8" :target {:file "/run/a b.json" :name "a"}}]
@@ -162,19 +162,19 @@ class TargetFileTest {
             {:host "file:web" :port 80}     | is not a valid host name
             [{:file "a"} {:file "./a"}]     | file:a is in this group twice
             """)
-    void an_invalid_source_is_refused(String target, String expected) {
+    void an_invalid_srv_or_file_target_is_refused(String target, String expected) {
         assertThatThrownBy(() -> ConfigFile.parse(config(":default-target " + target), ""))
                 .hasMessageContaining(expected);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
-    void a_host_named_srv_or_file_is_not_a_source(String target) {
+    void a_host_named_srv_or_file_is_not_mistaken_for_an_srv_record_or_a_target_file(String target) {
         assertThat(TargetSource.parse(target)).isEmpty();
     }
 
     @Test
-    void check_warns_of_an_unusable_file_beside_the_configuration() throws IOException {
+    void an_invalid_target_file_in_the_configuration_directory_causes_a_warning() throws IOException {
         Path config = Files.writeString(directory.resolve("weir.edn"), config(":default-target {:file \"web\"}"));
         Files.writeString(file(), "a:1\nb\n");
         assertThat(ConfigFile.read(config).warnings()).anyMatch(line -> line.contains(file() + ": line 2"));
@@ -184,7 +184,7 @@ class TargetFileTest {
     }
 
     @Test
-    void a_revision_can_name_only_files_beside_the_configuration_even_if_it_has_a_list_of_that_name() {
+    void a_revision_can_use_only_target_files_in_the_configuration_directory() {
         assertThat(revision("web", "").proxies()).hasSize(1);
         assertThat(revision(file().toString(), "").proxies()).hasSize(1);
         for (String list : Set.of("", "\n;; weir-list 1 /run/web lb 0 0000000000000000 \n")) {

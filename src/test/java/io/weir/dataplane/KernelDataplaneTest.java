@@ -104,7 +104,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void a_removed_targets_counters_are_deleted_after_256_target_removals_or_on_reuse_of_its_index() throws Exception {
+    void counters_of_removed_targets_are_deleted_after_256_removals_or_when_an_index_is_reused() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);

@@ -91,7 +91,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void a_shared_filter_block_prevents_neither_a_restart_nor_a_detach_with_tcx() throws Exception {
+    void restart_and_detach_work_with_tcx_even_if_the_interface_has_a_shared_tc_filter_block() throws Exception {
         namespaces.in("lb", "tc qdisc add dev front ingress_block 1 egress_block 2 clsact");
         inside(() -> {
             assumeTrue(TcHook.Kind.ofKernel() == TcHook.Kind.LINK, "the kernel lacks TCX");

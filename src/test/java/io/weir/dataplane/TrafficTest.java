@@ -179,7 +179,7 @@ class TrafficTest {
         }
     }
 
-    /** Reads all events of earlier tests, which would end the wait at once, and starts a thread that waits for more. */
+    /** Starts a thread that waits for an event. First discards old events, because they would end the wait at once. */
     private static Thread startWaitingReader(EventSource events) {
         while (true) {
             events.read(_ -> {}, Integer.MAX_VALUE);

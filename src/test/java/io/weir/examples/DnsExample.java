@@ -15,7 +15,7 @@ public final class DnsExample {
         }
     }
 
-    /** Resolves a name now. If that fails, its addresses do not change. */
+    /** Resolves a host name now. If the lookup fails, the name keeps its previous addresses. */
     public static NameStatus refresh(LoadBalancer lb, String host) {
         return lb.dns().resolveNow(host).toCompletableFuture().join();
     }

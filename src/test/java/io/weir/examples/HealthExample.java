@@ -17,7 +17,7 @@ public final class HealthExample {
 
     private HealthExample() {}
 
-    /** @param arguments a configuration file, and the proxy and target whose checks will fail */
+    /** @param arguments a configuration file, a proxy's name, and a target that is expected to become unhealthy */
     public static void main(String[] arguments) throws InterruptedException {
         String proxy = arguments[1];
         Endpoint target = Endpoint.parse(arguments[2]);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Changes proxies, source routes, weights and interfaces under traffic. Each call returns when the data path has the change. */
+/** Changes proxies, source routes, weights and interfaces at runtime. Each call blocks until its change is applied. */
 public final class ProxiesExample {
 
     private ProxiesExample() {}

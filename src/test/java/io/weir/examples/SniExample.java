@@ -8,7 +8,7 @@ import io.weir.model.SniRoute;
 import io.weir.model.Target;
 import java.util.List;
 
-/** Routes TLS connections by their server name. Each call returns when the data path has the change. */
+/** Routes TLS connections by their server name. Each call blocks until its change is applied. */
 public final class SniExample {
 
     private SniExample() {}

@@ -12,7 +12,7 @@ public final class StartExample {
     private StartExample() {}
 
     /**
-     * @param edn the text of a configuration; {@link ConfigFile#load} reads a file
+     * @param edn the text of a configuration. To read a file instead, use {@link ConfigFile#load}
      * @return a load balancer that runs until it is closed, in the calling thread's network namespace
      */
     public static LoadBalancer start(String edn) {

@@ -227,7 +227,7 @@ public final class Drill implements AutoCloseable {
         return new Result(Double.NaN, Resent.forNeed(rack) - before, outcome);
     }
 
-    /** Restores the node that failed first, and measures the effect on the connections. */
+    /** Restores the node that has been down the longest, and measures the effect on the connections. */
     public Result comeBack(Duration watch) {
         LockSupport.parkNanos(CALM.toNanos());
         return watch(watch, this::recover);
@@ -268,7 +268,7 @@ public final class Drill implements AutoCloseable {
         }
     }
 
-    /** Restores the node that failed first. The VIPs stay where they are. */
+    /** Restores the node that has been down the longest. The VIPs stay where they are. */
     public void recover() {
         Map.Entry<Place, Blow> first = hurt.entrySet().iterator().next();
         Place struck = first.getKey();

@@ -45,7 +45,7 @@ final class Journal {
         }
     }
 
-    /** Returns the log entries from {@code before} the given time until {@code after} it, sorted by time. */
+    /** Returns the log entries between {@code time - before} and {@code time + after}, sorted by time. */
     synchronized List<Note> around(Instant time, Duration before, Duration after) {
         return notes.stream()
                 .filter(note -> !note.time().isBefore(time.minus(before))

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ClusterCommandTest extends NodeCommandFixture {
 
     @Test
-    void a_node_without_a_cluster_explains_how_to_enable_it() {
+    void the_cluster_command_explains_how_to_enable_clustering_if_it_is_disabled() {
         assertThat(run("cluster")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .isEqualTo("clustering is disabled: set :cluster {:enabled true} under :settings, and restart it\n");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class RebalanceCommandTest extends NodeCommandFixture {
 
-    /** The targets have the weights 70 and 30, so the second one has 4 connections too many. */
+    /** Gives two targets 10 connections each. Their weights are 70 and 30, so the second target has 4 too many. */
     @BeforeEach
     void connect() {
         rig.flows.add(21);
@@ -53,7 +53,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_confirmed_rebalance_prints_only_its_result_as_json_and_a_second_one_has_nothing_to_do() throws IOException {
+    void a_confirmed_rebalance_prints_its_result_as_json_and_leaves_nothing_more_to_reset() throws IOException {
         rig.flows.afterEnd = flow -> rig.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));
         services.answer = Optional.of("y");
         assertThat(json("rebalance", "web", "--json").path("message").asText())
@@ -64,7 +64,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_stopped_rebalance_exits_with_1() {
+    void a_rebalance_stops_and_exits_with_1_if_a_vip_moves() {
         rig.flows.afterEnd = _ -> rig.vips = Map.of();
         assertThat(run("rebalance", "web", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).contains("reset 2 of 4 connections; stopped, because a VIP has moved");
@@ -77,7 +77,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
         assertThat(run("rebalance", "web", "--rate", "0")).isEqualTo(ExitCode.USAGE);
     }
 
-    /** The first step resets 2 connections, and the second step blocks. SIGTERM ends a JVM in the same way as Ctrl-C. */
+    /** The test blocks the rebalance after 2 resets. It then sends SIGTERM, which ends a JVM just as Ctrl-C does. */
     @Test
     @Tag("slow")
     void an_interrupted_rebalance_prints_the_number_of_resets() throws IOException {

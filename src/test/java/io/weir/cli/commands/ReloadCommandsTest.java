@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class ReloadCommandsTest extends NodeCommandFixture {
 
     @Test
-    void reload_asks_the_node_and_shows_what_has_changed() throws IOException {
+    void the_reload_command_prints_the_changes_that_the_node_reports() throws IOException {
         assertThat(run("reload")).as(err.toString()).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("settings.on-stop: :keep -> none (needs a restart)\n");
 

@@ -41,7 +41,7 @@ class SetupCloudTest {
 
     @ParameterizedTest
     @CsvSource({"aws, /usr/lib/weir/clouds/aws", "/usr/local/bin/move, /usr/local/bin/move"})
-    void a_hook_is_written_with_unicast_and_the_timers_for_virtual_machines(String hook, String program) {
+    void the_address_hook_option_also_enables_unicast_vrrp_and_slower_vrrp_timers(String hook, String program) {
         assertThat(setup(PAIR + "--address-hook " + hook)).isZero();
 
         Settings settings =
@@ -52,7 +52,7 @@ class SetupCloudTest {
     }
 
     @Test
-    void with_a_hook_a_source_address_outside_the_subnets_is_placed_by_its_route() {
+    void with_an_address_hook_the_route_selects_the_interface_for_an_off_subnet_source_address() {
         assertThat(setup(PAIR + "--address-hook hetzner --source-address 10.7.0.81"))
                 .isZero();
         assertThat(written("keepalived/keepalived.conf")).contains("10.7.0.81/32 dev eth1");
@@ -60,7 +60,7 @@ class SetupCloudTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"--vm-timers", "--address-hook aws"})
-    void a_joining_node_gets_the_same_timers(String option) {
+    void a_joining_node_gets_the_same_vrrp_timers_as_the_first_node(String option) {
         assertThat(setup(PAIR + "--shared " + option)).isZero();
         services.welcome = Optional.of("key\0" + written("weir/weir.edn"));
         services.written.clear();
@@ -70,7 +70,7 @@ class SetupCloudTest {
     }
 
     @Test
-    void slower_timers_are_proposed_only_on_a_virtual_machine_that_lacks_them() {
+    void setup_suggests_the_vm_timers_option_only_if_it_is_omitted_on_a_virtual_machine() {
         assertThat(setup(PAIR)).isZero();
         services.isVirtualMachine = true;
         assertThat(setup(PAIR + "--vm-timers")).isZero();
@@ -88,7 +88,7 @@ class SetupCloudTest {
             --address-hook aws --mode dsr --bgp 10.0.0.254   | leave one of them out
             --vm-timers                                      | is for a pair
             """)
-    void options_that_cannot_work_are_refused(String options, String error) {
+    void invalid_or_conflicting_cloud_options_are_refused(String options, String error) {
         assertThat(setup(SERVICE + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
         assertThat(services.written).isEmpty();

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TargetCommandsTest extends NodeCommandFixture {
 
     @Test
-    void a_drain_waits_for_its_last_connection() throws Exception {
+    void drain_with_the_wait_option_returns_when_the_targets_last_connection_ends() throws Exception {
         rig.active.set(2);
         Thread ends = Thread.ofVirtual().start(() -> {
             Await.until("the wait has begun", () -> out.toString().contains("2 left"));

@@ -22,7 +22,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void a_non_local_bind_address_prevents_startup_but_one_missing_listener_interface_of_two_does_not() {
+    void startup_fails_for_a_non_local_bind_address_but_not_if_one_of_two_interfaces_is_missing() {
         String file = """
                 {:proxies [{:name "web" :listen {:interfaces ["lo" "weir-none0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:metrics {:enabled true :bind "203.0.113.7"} :admin-api {:enabled true}

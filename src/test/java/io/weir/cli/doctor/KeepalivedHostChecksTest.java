@@ -31,7 +31,7 @@ class KeepalivedHostChecksTest {
             1 | /usr/libexec/keepalived/weir-ready                       |
             0 | /usr/bin/bash /usr/bin/weir-ready                        |
             """)
-    void a_script_that_enforcing_selinux_confines_is_reported_with_its_replacement(
+    void doctor_suggests_another_command_if_selinux_would_confine_a_keepalived_script(
             String enforce, String command, String replacement) throws IOException {
         write("sys/fs/selinux/enforce", enforce);
         List<String> warnings = selinux(write("keepalived.conf", "vrrp_script weir {\n script \"" + command + "\"\n}"));
@@ -46,7 +46,7 @@ class KeepalivedHostChecksTest {
     }
 
     @Test
-    void under_selinux_the_example_file_needs_only_the_policy_module() throws IOException {
+    void under_selinux_the_example_keepalived_conf_causes_a_warning_until_the_policy_is_installed() throws IOException {
         Path example = Path.of("cluster-config/keepalived-lb-1.conf");
         assertThat(selinux(example)).isEmpty();
         write("sys/fs/selinux/enforce", "1");
@@ -56,7 +56,7 @@ class KeepalivedHostChecksTest {
     }
 
     @Test
-    void missing_tools_are_reported_for_the_vips_that_weir_vips_announces() throws IOException {
+    void doctor_warns_if_a_tool_that_is_needed_to_announce_a_vip_is_not_installed() throws IOException {
         Desired desired = ConfigFile.load(write("weir.edn", """
                 {:proxies [{:name "a" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target {:ip "10.0.0.1" :port 80}}
@@ -86,7 +86,7 @@ class KeepalivedHostChecksTest {
             /usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ::1' | usr/libexec/keepalived/weir-vips
             /usr/bin/bash /usr/bin/weir-ready /sys/fs/bpf/other      | usr/bin/weir-ready
             """)
-    void a_script_is_reported_until_it_is_installed(String command, String script) throws IOException {
+    void doctor_reports_a_keepalived_script_that_does_not_exist(String command, String script) throws IOException {
         KeepalivedFile file =
                 new KeepalivedFile(write("keepalived.conf", "vrrp_script weir {\n script \"" + command + "\"\n}"));
         KeepalivedHostChecks checks = new KeepalivedHostChecks(root);

@@ -26,7 +26,7 @@ class NetworkManagerChecksTest {
             true  | 192.0.2.8/24, 192.0.2.80/32 | 192.0.2.81 | true  | false
             false | 192.0.2.8/24                | 192.0.2.81 | true  | false
             """)
-    void a_vip_is_reported_unless_the_profile_has_it_or_the_dispatcher_script_restores_it(
+    void doctor_reports_a_vip_that_network_manager_would_remove_permanently(
             boolean isManaged, String profile, String listed, boolean hasScript, boolean isReported)
             throws IOException {
         write("run/NetworkManager/devices/2", "[device]\nmanaged=" + isManaged + "\nconnection-uuid=1234\n");

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the files of {@code weir setup} that depend on the distribution. networkd manages lo, which has index 1. */
+/**
+ * Tests the distribution-specific files that {@code weir setup} writes. On the simulated host, systemd-networkd manages
+ * the interface lo, which has index 1.
+ */
 class DistributionFilesTest {
 
     private static final String DROP_IN = "etc/systemd/network/10-netplan-lo.network.d/weir-setup.conf";
@@ -26,7 +29,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void networkd_gets_the_addresses_of_a_single_node_on_the_interfaces_that_it_manages() {
+    void a_single_node_gets_networkd_drop_ins_with_its_addresses_only_for_managed_interfaces() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.add(List.of("192.0.2.80/32 dev lo", "2001:db8::80/128 dev lo", "192.0.2.81/32 dev absent"));
         assertThat(dropIns.files()).containsOnlyKeys(root.resolve(DROP_IN));
@@ -37,7 +40,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void in_a_pair_networkd_keeps_addresses_but_no_longer_adds_those_of_an_earlier_setup() throws IOException {
+    void on_a_failover_pair_the_networkd_drop_in_neither_adds_nor_removes_the_vips() throws IOException {
         write(DROP_IN, "[Address]\nAddress=192.0.2.80/32\n");
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepAddressesOf("interface lo\n192.0.2.80/32 dev lo");
@@ -47,7 +50,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void routes_are_protected_only_on_a_host_that_runs_networkd() throws IOException {
+    void networkd_is_told_to_keep_foreign_routes_only_if_it_is_running() throws IOException {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepRoutes();
         assertThat(dropIns.files()).isEqualTo(Map.of());
@@ -58,7 +61,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void undo_handles_drop_ins_and_a_bird_file_directly_in_etc() throws IOException {
+    void undoing_a_setup_covers_networkd_drop_ins_and_a_bird_conf_located_directly_in_etc() throws IOException {
         write("etc/bird.conf", "");
         write("etc/bird.conf.old", "");
         write("etc/weir/setup-record", """

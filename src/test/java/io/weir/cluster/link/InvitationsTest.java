@@ -13,17 +13,17 @@ import org.junit.jupiter.api.Test;
 class InvitationsTest {
 
     @Test
-    void a_node_that_does_not_know_the_token_is_reported_as_refusing_it() throws Exception {
+    void the_join_error_reports_a_refused_token_if_the_peer_does_not_know_the_token() throws Exception {
         assertThat(failureAfter(Reply.noKey().bytes())).hasMessageContaining("refused the token");
     }
 
     @Test
-    void a_connection_that_closes_during_the_handshake_is_not_blamed_on_the_token() throws Exception {
+    void the_join_error_reports_an_interruption_if_the_peer_closes_during_the_handshake() throws Exception {
         assertThat(failureAfter(new byte[0])).hasMessageContaining("timed out or was interrupted");
     }
 
     @Test
-    void another_protocol_on_the_port_is_not_blamed_on_the_token() throws Exception {
+    void the_join_error_reports_a_wrong_protocol_if_another_service_answers_on_the_port() throws Exception {
         assertThat(failureAfter(new byte[200])).hasMessageContaining("does not use the cluster protocol");
     }
 

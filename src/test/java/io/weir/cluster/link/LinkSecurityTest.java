@@ -53,7 +53,7 @@ class LinkSecurityTest {
     }
 
     @Test
-    void a_peer_without_forward_secrecy_is_reported_and_is_cut_off_if_the_node_starts_to_require_it() throws Exception {
+    void a_peer_without_forward_secrecy_is_disconnected_once_forward_secrecy_is_required() throws Exception {
         Links to = node("listener");
         try (Socket old = new Socket("127.0.0.1", to.port())) {
             FirstVersion caller = firstVersion(old);

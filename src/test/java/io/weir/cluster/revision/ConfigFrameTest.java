@@ -12,7 +12,7 @@ class ConfigFrameTest {
     private static final byte[] WITHOUT_ROLES = "\0\0\0\6serves\0\0\0\2ab\0\0\0\4true".getBytes(StandardCharsets.UTF_8);
 
     @Test
-    void vrrp_roles_are_appended_to_the_frame_of_older_versions_and_may_be_absent() {
+    void vrrp_roles_are_an_optional_last_field_so_that_frames_of_older_versions_stay_readable() {
         ConfigFrame frame = new ConfigFrame.Serves("ab", true, List.of("backup", "master"));
 
         assertThat(frame.bytes()).startsWith(WITHOUT_ROLES);

@@ -56,7 +56,7 @@ class EffectsTest {
     }
 
     @Test
-    void a_group_with_a_source_gets_no_percentage() {
+    void the_change_summary_gives_no_percentage_if_the_targets_are_read_from_a_file() {
         Desired file = web("{:file \"web.txt\"}");
 
         assertThat(Effects.between(file, web("{:file \"web.txt\"} \"10.0.0.3:80\""), Map.of()))

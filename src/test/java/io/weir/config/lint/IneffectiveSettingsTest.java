@@ -170,7 +170,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void the_weight_of_a_source_is_not_taken_for_a_percentage() {
+    void weights_that_add_up_to_nearly_100_cause_no_note_if_one_belongs_to_an_srv_target() {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.2\" :port 80 :weight 45}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy, ""))).isEmpty();

@@ -40,7 +40,7 @@ class ReasonsTest {
     }
 
     @Test
-    void drops_that_are_counted_outside_the_bpf_function_refuse_are_also_reported_as_drops() {
+    void drop_reasons_that_bypass_the_refuse_function_have_the_verdict_dropped() {
         assertThat(NEVER_REFUSED).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 

@@ -19,13 +19,13 @@ class SysctlsTest {
     private Path mounted;
 
     @Test
-    void the_hosts_settings_are_used_if_a_container_has_mounted_them() {
+    void the_hosts_sysctl_directory_is_used_if_it_is_mounted_into_the_container() {
         assertThat(Sysctls.root(mounted)).isEqualTo(mounted);
         assertThat(Sysctls.root(mounted.resolve("absent"))).isEqualTo(OWN);
     }
 
     @Test
-    void the_mount_is_advised_only_if_it_is_missing_and_the_setting_may_be_read_only() {
+    void a_sysctl_error_suggests_a_volume_mount_only_if_the_containers_own_proc_sys_is_read_only() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");
         assertThat(Sysctls.refused(OWN, SETTING, readOnly))
                 .hasMessageContainingAll("net.ipv4.conf.eth0.forwarding", "--volume /proc/sys/net:/host/proc/sys/net");

@@ -70,7 +70,7 @@ class BackupsTest {
     }
 
     @Test
-    void without_failback_a_route_keeps_its_backup_although_another_route_uses_the_primary_again() {
+    void without_failback_a_route_stays_on_its_backup_even_if_another_route_uses_the_recovered_primary() {
         apply(
                 ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
         happen("-1");
@@ -79,7 +79,7 @@ class BackupsTest {
     }
 
     @Test
-    void a_target_with_weight_0_gets_nothing_even_if_all_others_have_failed() {
+    void a_target_with_weight_0_gets_no_connections_even_if_all_other_targets_have_failed() {
         apply(":default-target [{:ip \"10.0.0.1\" :port 80 :weight 1} {:ip \"10.0.0.2\" :port 80 :weight 0}]");
         happen("-1");
         assertThat(serving(0)).isEqualTo("1");

@@ -236,7 +236,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_circuit_breaker_opened_by_failed_client_connections_is_reported_to_peers_but_one_opened_by_checks_is_not() {
+    void peers_are_told_of_a_circuit_opened_by_client_failures_but_not_by_failed_health_checks() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));

@@ -168,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_drain_sharing_discards_earlier_peer_drains_but_not_later_ones() {
+    void disabling_drain_sharing_discards_only_the_peer_drains_that_arrived_before_it() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(

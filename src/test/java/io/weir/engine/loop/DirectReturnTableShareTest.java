@@ -18,7 +18,7 @@ class DirectReturnTableShareTest {
     private final Rig rig = new Rig();
 
     @Test
-    void direct_return_gets_the_whole_table_only_while_no_proxy_has_another_mode() {
+    void direct_server_return_may_use_the_whole_flow_table_only_if_all_proxies_use_that_mode() {
         rig.links("eth0=2");
         Proxy direct = ProxyText.proxy("web: eth0 10.9.0.1 80 -> 10.0.0.1:80").with(ProxyOption.MODE, Mode.DSR);
         Proxy translated = ProxyText.proxy("mail: eth0 10.9.0.1 25 -> 10.0.0.2:25");

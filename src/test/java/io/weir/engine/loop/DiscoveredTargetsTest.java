@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how the engine weighs the targets of a source. */
+/** Tests the weights of targets that are discovered from DNS SRV records or from a file. */
 class DiscoveredTargetsTest {
 
     private final Rig rig = new Rig();
@@ -75,7 +75,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void the_weight_of_a_source_scales_the_weights_of_its_targets() {
+    void the_configured_weight_of_an_srv_name_scales_the_weights_of_its_discovered_targets() {
         apply(
                 ":default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.9\" :port 80 :weight 30}]",
                 member(1, 100, 0),
@@ -86,7 +86,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void priorities_take_over_one_at_a_time_and_before_a_later_backup() {
+    void traffic_fails_over_through_the_srv_priorities_in_order_and_then_to_the_backup_target() {
         apply(
                 ":health-check {} :default-target [{:srv \"a\"} {:ip \"10.0.0.9\" :port 80 :backup true}]",
                 member(4, 100, 0),
@@ -105,7 +105,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void without_failback_the_backup_priority_keeps_the_traffic() {
+    void without_failback_traffic_stays_on_the_second_srv_priority_after_the_first_recovers() {
         apply(":health-check {} :failback false :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 1));
         checked(Status.HEALTHY, 1, 2);
 
@@ -116,7 +116,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void a_new_target_waits_for_its_first_check_and_then_starts_slowly() {
+    void a_discovered_target_gets_no_traffic_until_its_first_health_check_and_then_starts_slowly() {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
         checked(Status.HEALTHY, 1);
         assertThat(lastReason()).isEqualTo("as configured");
@@ -144,7 +144,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void a_target_that_moves_to_another_source_and_priority_keeps_its_health() {
+    void a_target_stays_healthy_when_it_moves_from_an_srv_record_to_a_target_file() {
         apply(":health-check {} :default-target [{:srv \"a\"} {:file \"b\"}]", member(1, 100, 0), member(2, 100, 1));
         checked(Status.HEALTHY, 1, 2);
 
@@ -159,7 +159,7 @@ class DiscoveredTargetsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"", ":algorithm :round-robin", ":algorithm :least-connections", ":session-persistence true"})
-    void two_full_sources_fit_into_one_group(String keys) {
+    void one_group_can_hold_1024_targets_from_srv_records_and_1024_from_a_file(String keys) {
         apply(keys + " :default-target [{:srv \"a\"} {:file \"b\"}]");
         IntFunction<Listing> full = host -> new Listing(
                 IntStream.rangeClosed(1, 1024)
@@ -174,7 +174,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void a_removed_target_keeps_its_drain_only_while_the_source_remembers_it() {
+    void a_target_that_leaves_the_srv_records_keeps_its_drain_while_it_counts_as_recently_removed() {
         apply(":default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
         rig.submit(new Event.StartDrain(Optional.empty(), server(2), Optional.empty()))
                 .join();
@@ -188,7 +188,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void in_direct_return_a_target_with_another_port_gets_no_connections() {
+    void in_direct_server_return_a_target_gets_no_connections_unless_it_has_the_listeners_port() {
         apply(
                 ":mode :dsr :default-target {:srv \"a\"}",
                 member(1, 100, 0),
@@ -199,7 +199,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void a_removed_target_is_not_reported_as_healthy_when_a_peer_withdraws_its_failure() throws InterruptedException {
+    void a_removed_target_is_not_announced_as_healthy_if_a_peer_clears_a_failure_report() throws InterruptedException {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
         checked(Status.UNHEALTHY, 1, 2);
         ProxyTarget removed = new ProxyTarget("db", server(2));

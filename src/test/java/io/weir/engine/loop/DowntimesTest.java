@@ -61,7 +61,7 @@ class DowntimesTest {
     }
 
     @Test
-    void forced_down_and_an_open_circuit_count_once_but_a_drain_and_forced_up_do_not_count() {
+    void downtime_includes_forced_unhealthy_and_open_circuit_periods_but_not_drains() {
         command(new Event.StartDrain(Optional.empty(), SERVER, Optional.empty()), 1);
         command(new Event.ForceHealth("web", SERVER, Optional.of(false)), 20);
         checked(Status.UNHEALTHY, 300);

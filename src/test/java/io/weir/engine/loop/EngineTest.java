@@ -203,7 +203,7 @@ class EngineTest {
     }
 
     @Test
-    void an_internal_error_does_not_end_the_loop() {
+    void the_event_loop_continues_after_an_internal_error() {
         rig.links("eth0=2");
         rig.dataplane.afterWrite = () -> {
             throw new IllegalStateException("a mistake");

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the engine keeps the targets that only the peers' connections use. */
+/** Tests targets that are not configured on this node, but are used by flows replicated from its peers. */
 class ReplicaTargetIndicesTest {
 
     private static final Endpoint OWN = Endpoint.of("10.0.0.1", 8080);
@@ -47,7 +47,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_target_gets_an_index_and_a_reply_path_but_is_in_no_group() {
+    void a_target_of_replicated_flows_gets_an_index_and_a_reply_path_but_joins_no_target_group() {
         storeReplica();
         rig.tell(new Event.PathsChanged(Map.of(OWN, "eth0", PEERS, "eth1")));
 
@@ -59,7 +59,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_target_survives_a_restart_and_is_freed_after_its_last_flow() {
+    void a_target_of_replicated_flows_survives_a_restart_and_is_removed_after_its_last_flow() {
         storeReplica();
         rig.restart();
         start();
@@ -73,7 +73,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_target_keeps_its_index_once_it_is_configured() {
+    void a_target_of_replicated_flows_keeps_its_index_when_it_is_added_to_the_configuration() {
         storeReplica();
         apply(PEERS);
         storeReplica();
@@ -84,7 +84,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_port_of_a_removed_listener_stays_marked_while_the_target_has_flows() {
+    void the_data_path_keeps_the_port_of_a_removed_listener_while_replicated_flows_remain() {
         storeReplica();
         rig.submit(new Event.RemoveProxy("web")).join();
         rig.pass(AFTER_REUSE_DELAY_MS);
@@ -96,7 +96,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void too_many_targets_cause_no_error_and_leave_room_for_the_configuration() {
+    void too_many_targets_of_replicated_flows_cause_no_error_and_leave_room_for_configured_targets() {
         rig.tell(new Event.ReplicasStored(IntStream.rangeClosed(1, 20_000)
                 .mapToObj(port -> Endpoint.of("10.2.0.1", port))
                 .collect(Collectors.toSet())));
