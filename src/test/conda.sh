@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Installs programs that Debian lacks from conda-forge into the build directory, once, and prints the directory that holds them.
+# Installs conda-forge packages into the build directory, once, and prints the directory of their programs.
+# The tests use it for programs that Debian lacks.
 #
 #   conda.sh NAME PACKAGE…
 set -euo pipefail

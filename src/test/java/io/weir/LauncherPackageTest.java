@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the options of {@code ./weir package}, and its check that the installation tree runs on old systems. */
 class LauncherPackageTest {
 
-    /** {@code library NAME FUNCTION [OPTION…]} builds a shared library that calls a function of the host. */
+    /** Shell setup. It defines {@code library NAME FUNCTION [OPTION…]}, which builds a library that calls FUNCTION. */
     private static final String PRELUDE = """
             set -euo pipefail; say() { echo "$*"; }; die() { echo "$*"; exit 1; }
             for file in host build package; do . src/launcher/$file.sh; done
@@ -42,7 +42,7 @@ class LauncherPackageTest {
     }
 
     @Test
-    void a_tree_may_need_libelf_zlib_and_its_own_libraries() throws Exception {
+    void a_package_may_depend_on_libelf_zlib_and_its_bundled_libraries() throws Exception {
         assertThat(bash("""
                 library libown.so getpid -lelf -lz
                 library program getpid -L. -lown
@@ -52,7 +52,7 @@ class LauncherPackageTest {
     }
 
     @Test
-    void a_tree_that_needs_a_newer_glibc_or_another_library_fails_the_build() throws Exception {
+    void packaging_fails_if_a_binary_needs_a_newer_glibc_or_an_unexpected_library() throws Exception {
         assertThat(bash("""
                 library new gettid
                 library other getpid -lbpf
@@ -62,7 +62,7 @@ class LauncherPackageTest {
     }
 
     @Test
-    void a_file_for_another_architecture_fails_the_build() throws Exception {
+    void packaging_fails_if_a_binary_is_for_another_cpu_architecture() throws Exception {
         assertThat(bash("""
                 library native getpid
                 [[ $ARCHITECTURE == amd64 ]] && ARCHITECTURE=arm64 || ARCHITECTURE=amd64

@@ -137,7 +137,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
-    void the_package_reports_and_does_not_start_the_unit_of_another_installation(String program, boolean starts)
+    void installing_warns_and_starts_nothing_if_another_installation_owns_the_unit(String program, boolean starts)
             throws Exception {
         Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
         Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
@@ -148,7 +148,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void removal_stops_networkd_from_adding_vips_and_a_purge_deletes_the_other_drop_ins_of_setup() throws Exception {
+    void removal_deletes_the_networkd_vip_drop_in_and_a_purge_deletes_all_generated_drop_ins() throws Exception {
         Path vips = dropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operators = dropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pair = dropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");

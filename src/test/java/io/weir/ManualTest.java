@@ -76,7 +76,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** A comment may omit the folders of a C file, and omits the extension of a Java class. */
+    /** A comment may name a C file without its directory, and a Java class without ".java". */
     @Test
     void all_files_mentioned_in_comments_of_the_data_path_exist() throws IOException {
         try (Stream<Path> walk = Stream.concat(Files.walk(Path.of("bpf")), Files.walk(Path.of("src/main/java")))) {
@@ -96,7 +96,7 @@ final class ManualTest {
         }
     }
 
-    /** This line limit applies to the step-by-step guides. Scripts in {@code src/test/machines} run their commands. */
+    /** The listed pages are the step-by-step guides. Scripts in {@code src/test/machines} test their commands. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -57,7 +57,7 @@ class RefusedReloadTest extends ReloadFixture {
                 "settings.dns-cache-path  | :dns-cache-path \"/var/cache/names\"",
                 "settings.admin-api.enabled | :admin-api {:enabled true}"
             })
-    void a_reload_is_refused_with_the_settings_name_if_a_changed_setting_needs_a_restart(String path, String setting) {
+    void a_reload_is_refused_and_names_the_setting_if_a_change_needs_a_restart(String path, String setting) {
         write(WEB, ":udp-timeout-sec 20 " + setting);
 
         assertThatThrownBy(this::reload)

@@ -8,9 +8,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backup targets of a group get traffic. If fewer than {@code minTargets} primaries are available, the
- * next rank with an available target gets traffic too. Primaries rank first, and backups second. If the proxy does not
- * fail back, a target that a backup has replaced moves to a lower rank: third for a primary, fourth for a backup.
+ * Decides which backup targets of a group get traffic. Targets are ranked: primaries first, then backups. If fewer than
+ * {@code minTargets} primaries are available, the next rank with an available target gets traffic too. With
+ * {@code :failback false}, there are two lower ranks for targets that failed and were replaced: former primaries, then
+ * former backups.
  */
 public record Backups(int minTargets, UseBackups use) {
 

@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Distributes health checks among the nodes by rendezvous hashing (Thaler and Ravishankar 1998). A target is checked by
- * the nodes with the highest hash of node and target. Nodes that know the same members compute the same result without
- * messages. Each node gets an equal share, and when a node leaves, only its targets move.
+ * Distributes health checks among the nodes by rendezvous hashing (Thaler and Ravishankar 1998). For each target, the
+ * nodes are ranked by a hash of node and target, and the top nodes run the check. Nodes with the same member list agree
+ * on the result without messages. Each node gets an equal share. When a node leaves, only its checks move.
  */
 public final class CheckShare {
 

@@ -31,7 +31,7 @@ public sealed interface Drain {
      * @param timeout the time after which the drain ends even if connections are left
      * @param initial the connections at the start
      * @param current the connections at the last count
-     * @param uncounted peers that have not reported their connections yet, and are missing from both numbers
+     * @param uncounted peers that have not reported yet; {@code initial} and {@code current} omit their connections
      */
     record Course(long since, Duration timeout, long initial, long current, Set<NodeId> uncounted) {
         public Course {
@@ -109,7 +109,10 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether this is the automatic drain of a failed target ({@code :failback false}), which never times out. */
+    /**
+     * Whether this drain keeps a failed target out of service because of {@code :failback false}. Such a drain starts
+     * automatically and never times out.
+     */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  */
 public record Imbalance(List<Load> loads, int absent) {
 
-    /** Hashing alone causes differences of a few percent, which are not worth a reset. */
+    /** The tolerated imbalance. Hashing alone causes a few percent, which is not worth resetting connections. */
     public static final int TOLERANCE_PERCENT = 5;
 
     /**
@@ -27,7 +27,7 @@ public record Imbalance(List<Load> loads, int absent) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
-        // The busier target wins a tie in rounding, which saves a reset.
+        // On a tie in rounding, the busier target gets the extra connection, so one less connection is reset.
         List<Integer> unlimited = new ArrayList<>(IntStream.range(0, shares.length)
                 .boxed()
                 .sorted(Comparator.comparing(i -> -loads.get(i).open()))
@@ -68,8 +68,8 @@ public record Imbalance(List<Load> loads, int absent) {
     /**
      * Returns the weights that send new connections to the targets below their share.
      *
-     * @param isLeastConnections whether the algorithm compares connections per weight. Such an algorithm already
-     *     prefers the emptiest target, and would overfill it if its weight grew too
+     * @param isLeastConnections whether the proxy uses least connections. That algorithm already prefers the emptiest
+     *     target, so the weights are not raised: a higher weight would overfill the target
      */
     public int[] steering(boolean isLeastConnections) {
         int[] surplus = surplus();
@@ -85,9 +85,9 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Splits the slots of a lookup table by steering weights, which must not all be 0. Each target gets at least one
-     * slot. The data path therefore keeps its UDP flows and handshakes, and still uses it for retries and when the
-     * other targets are full.
+     * Splits the slots of a lookup table in proportion to the weights from {@link #steering}, which must not all be 0.
+     * Every target gets at least one slot, so that it keeps its UDP flows and pending handshakes. That slot also keeps
+     * the target available for retries, and for when the other targets are full.
      */
     public static int[] slots(int[] steering, int size) {
         return IntStream.of(Apportionment.of(steering, size - steering.length))

@@ -96,8 +96,8 @@ public final class Maglev {
 
         int[] take(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // Spread each target's quota evenly over the rounds, without a slow division: every round earns the target
-            // "quota" credits, and a slot costs "rounds" credits. Unspent credits are carried to the next round.
+            // Spread each target's quota evenly over the rounds, without a slow division. In each round a target earns
+            // as many credits as its quota. One slot costs "rounds" credits. Unspent credits carry over.
             int[] carried = new int[quotas.length];
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 /** Builds the round-robin table. Each target gets slots in proportion to its weight, and they are evenly spaced. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. The data path has a separate list of targets, whose capacity is
-     * 1/16 of the table size. Each target needs two entries there: index and weight (see {@code bpf/select/members.h}).
+     * The minimum number of table slots per target. The data path keeps a list of targets beside the table, with room
+     * for one entry per 16 slots. Each target needs two entries: index and weight (see {@code bpf/select/members.h}).
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 
@@ -65,7 +65,10 @@ public final class RoundRobinTable {
         return IntStream.range(0, size).map(slot -> round[slot % round.length]).toArray();
     }
 
-    /** Staggers targets of equal weight. Returns when each target's first turn comes, as a fraction of its interval. */
+    /**
+     * Returns each target's offset (0 to 1) within the gap between its slots. Targets of equal weight get different
+     * offsets, so that they alternate evenly.
+     */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];
         IntStream.range(0, weights.length)

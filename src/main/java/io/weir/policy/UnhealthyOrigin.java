@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
  * gets new connections only if its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** Neither reason applies: the target is healthy, or it has failed this node's own checks. */
+    /** The normal case: the target is healthy, or it has failed this node's own checks. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,

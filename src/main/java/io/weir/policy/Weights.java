@@ -156,9 +156,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights to a sum of about {@code whole}. In a small group with {@code whole} below 100, each weight is
-     * rounded separately, so that equal weights stay equal: {@code [1 0 1]} scaled to 3 gives {@code [2 0 2]}. In all
-     * other cases the sum is exact.
+     * Scales the weights so that they add up to {@code whole}. There is one exception: in a small group with
+     * {@code whole} below 100, each weight is rounded separately, so that equal weights stay equal. For example,
+     * {@code [1 0 1]} scaled to 3 gives {@code [2 0 2]}.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

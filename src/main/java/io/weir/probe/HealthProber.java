@@ -26,10 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after at
- * most {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap. If the timeout is longer
- * than the interval, replace {@code interval} in this formula with the timeout, rounded up to whole intervals. One
- * thread starts the checks, and each check runs on its own virtual thread.
+ * Checks targets periodically, and reports when one becomes healthy or unhealthy. One thread starts the checks, and
+ * each check runs on its own virtual thread. A failed target is reported after at most
+ * {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap. So if the timeout exceeds the
+ * interval, the effective interval is the timeout, rounded up to whole intervals.
  */
 public final class HealthProber implements AutoCloseable {
 
@@ -114,7 +114,7 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Always replace the probe, so that the old proxy that it references can be garbage collected.
+            // The old probe references the old proxy. Always replace it, so that the proxy can be garbage collected.
             probe = other;
         }
     }

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 final class HostsFile {
 
-    /** The file is not cached for this long after a change, as a second change could get the same timestamp. */
+    /** A file newer than this is not cached, because another change could leave its timestamp the same. */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;

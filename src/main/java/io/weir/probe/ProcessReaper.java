@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** Programs that end within this time are cleaned up together, because each cleanup must scan /proc. */
+    /** The delay before a cleanup. Each cleanup scans /proc, so one scan covers all programs that end meanwhile. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */

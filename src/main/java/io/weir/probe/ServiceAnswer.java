@@ -7,7 +7,7 @@ import java.util.List;
 /** The result of looking up SRV records (RFC 2782). */
 public sealed interface ServiceAnswer {
 
-    /** A complete answer. It has no records if the domain declares, by the target ".", that the service is absent. */
+    /** A complete answer. The list is empty if the SRV target is ".", which means that the service is absent. */
     record Found(List<Service> services) implements ServiceAnswer {}
 
     /** No server answered completely, or the name has no SRV records. */

@@ -25,8 +25,8 @@ record StreamCheck() implements Check {
 
     /**
      * Checks only that the target accepts connections. The TCP handshake is completed only if a PROXY header must be
-     * sent. A completed connection also tries a MySQL login, because the target may be a MySQL server, which blocks
-     * hosts that often connect without logging in.
+     * sent. In that case the check also tries a MySQL login. The target may be a MySQL server, and MySQL blocks hosts
+     * that often connect without logging in.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {

@@ -13,7 +13,7 @@ public interface TrackedFlows {
      * A flow, with the proxy ID and the target index that the data path uses for it.
      *
      * @param flow the flow; it has packet and byte counts if they were requested and statistics are enabled
-     * @param silent whether the flow has timed out and is not an open TCP connection. Listings omit silent flows
+     * @param silent whether the flow has timed out; always false for an open TCP connection. Listings omit silent flows
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 

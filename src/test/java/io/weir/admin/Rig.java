@@ -110,7 +110,7 @@ public final class Rig implements AutoCloseable {
     /** The number of active connections that the fake data path reports for each target. */
     public final AtomicLong active = new AtomicLong();
 
-    /** The addresses of this host. */
+    /** Decides whether an address belongs to this host. Tests may replace it. */
     public Predicate<IpAddress> isOwn = IpAddress::isLoopback;
 
     public final RefusedCalls refused = new RefusedCalls();

@@ -22,7 +22,7 @@ class ControlPartTest {
 
     @Test
     void two_versions_are_benchmarked_alternately_and_judged_by_the_median_ratio_of_their_times() throws Exception {
-        // Three rounds run. This version goes first in rounds 1 and 3, and the release goes first in round 2.
+        // There are three rounds. The current code runs first in rounds 1 and 3, and the release in round 2.
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);

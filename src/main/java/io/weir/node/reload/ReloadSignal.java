@@ -37,7 +37,7 @@ public final class ReloadSignal {
                     + ") ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
-        // Wait for a reload with a higher number than this. An earlier reload may have read the old configuration.
+        // Reloads are numbered. Wait for the next one, because a running reload may have read the old file.
         long before = ReloadRecord.lastNumber(file);
         Libc.hangUp(node.get().pid());
         long deadline = System.nanoTime() + TIMEOUT.toNanos();

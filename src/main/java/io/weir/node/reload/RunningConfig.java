@@ -30,7 +30,7 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
     }
 
     public List<Change> changesTo(Desired wanted) {
-        // The admin API may hide the arguments of configured commands from read-only callers. That is not a change.
+        // The admin API hides command arguments from read-only callers. Do not report hidden arguments as changed.
         Map<String, List<String>> commands =
                 new LinkedHashMap<>(wanted.settings().commands());
         commands.replaceAll((name, words) -> {

@@ -41,9 +41,9 @@ final class StateFile {
         }
 
         /**
-         * Whether to restore a state file whose header lines are {@code earlier}. The file is always restored if the
-         * data path is still pinned or the host has rebooted. If neither is true, the operator has detached the data
-         * path. In that case the file is restored only if the path of the configuration file is unchanged.
+         * Whether to restore a state file whose header lines are {@code earlier}. Returns true if the data path is
+         * still pinned or the host has rebooted. Otherwise the operator has detached the data path, and the state is
+         * restored only if this node uses the same configuration file as before.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

@@ -42,7 +42,7 @@ public final class StateStore implements AutoCloseable {
     /** How long an operator's command waits for the state files to be written. The command is already in effect. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The pause after a write, as a multiple of the write's duration. Writing thousands of targets is slow. */
+    /** Writing thousands of targets is slow, so the writer then pauses for the write's duration times this factor. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -166,8 +166,8 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write this file last. Just after an upgrade, it can hold the only list of draining targets. That list must
-        // be saved in the decisions file before it is overwritten here.
+        // Write the observations file last. Just after an upgrade, it can hold the only list of draining targets, so
+        // that list must reach the decisions file before the observations file is overwritten.
         observations.write(StoredState.observations(state));
     }
 
@@ -176,7 +176,7 @@ public final class StateStore implements AutoCloseable {
         runWithTimeout(this::store);
     }
 
-    /** Waits for the work up to the timeout. The work gets its own thread, as an interrupt would abort a write. */
+    /** Runs {@code work} on its own thread, where no interrupt can abort a write, and waits up to the timeout. */
     private static void runWithTimeout(Runnable work) {
         Interrupts.await(() -> {
             if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_TIMEOUT)) {

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * @param backSince when each target's recovery began
  * @param interfaces the interfaces that the operator has attached (true) or detached (false)
  * @param facts the target state that is shared with the cluster, with timestamps
- * @param draining the peers that a running drain waits for, until their connections to the target have ended
+ * @param draining the peers whose connections to a draining target must end before the drain can complete
  * @param inherited the targets that {@link InheritedWeights} assumed to be drained after an upgrade; not sent to peers
  */
 record StoredState(

@@ -100,8 +100,8 @@ public final class KeepalivedFile {
     /** Returns the VRRP instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
     public List<String> withoutRefresh() {
         return instances.entrySet().stream()
-                // Skip VIPs with a virtual MAC: switches learn it from VRRP advertisements, without gratuitous ARP.
-                // Keep them if vmac_xmit_base is set, because that sends the advertisements from the real MAC.
+                // Skip VIPs with a virtual MAC, because switches learn that MAC from VRRP advertisements. The exception
+                // is vmac_xmit_base, which makes keepalived send the advertisements from the real MAC.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)

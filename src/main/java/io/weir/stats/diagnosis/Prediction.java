@@ -48,7 +48,7 @@ public record Prediction(
     /** @param owner the peer that owns the connection; empty for this node */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** If the recorded connection has this state, the prediction is for a new connection from the same port. */
+        /** The state of a connection that has ended. Weir then predicts a new connection from the same port. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {

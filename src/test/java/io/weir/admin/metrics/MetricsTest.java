@@ -177,7 +177,7 @@ class MetricsTest {
     }
 
     @Test
-    void reloads_are_counted_by_result_with_the_time_of_the_last_success() {
+    void reload_metrics_report_a_count_per_result_and_the_time_of_the_last_success() {
         assertThat(read().value("lb_config_last_reload_successful")).isEqualTo(1);
         assertThat(read().value("lb_config_last_reload_success_timestamp_seconds"))
                 .isEqualTo(1_000.5);

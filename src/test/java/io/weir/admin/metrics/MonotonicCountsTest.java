@@ -53,10 +53,10 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void discovered_targets_are_forgotten_early_and_do_not_displace_configured_ones() {
+    void counts_of_removed_discovered_targets_do_not_evict_those_of_configured_targets() {
         Map<Integer, long[]> first = Map.of(1, row(5, 50));
         counts.settle(Map.of("web", first, "discovered", first), "web"::equals);
-        counts.settle(Map.of("web", first), _ -> false); // removed, but it still has connections
+        counts.settle(Map.of("web", first), _ -> false); // "web" was removed, but still has connections
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, first), _ -> false);
         }

@@ -123,7 +123,7 @@ class AdminApiTest {
     }
 
     @Test
-    void rate_limits_are_set_separately_and_removed_together() {
+    void source_and_backend_rate_limits_are_set_separately_and_one_delete_removes_both() {
         rig.post("/api/v1/rate-limits/source", "{\"requests-per-sec\": 100, \"burst\": 200}");
         JsonNode both = Rig.json(rig.post("/api/v1/rate-limits/backend", "{\"requests-per-sec\": 7, \"burst\": 9}"));
 
@@ -175,7 +175,7 @@ class AdminApiTest {
     }
 
     @Test
-    void duplicate_names_and_listener_conflicts_have_distinct_codes() {
+    void a_duplicate_proxy_name_and_a_listener_conflict_have_different_error_codes() {
         rig.post("/api/v1/proxies", API_PROXY);
         assertThat(Rig.json(rig.post("/api/v1/proxies", API_PROXY)).path("code").asText())
                 .isEqualTo("duplicate-name");

@@ -54,7 +54,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void a_new_file_is_refused_with_the_commands_that_accept_it() {
+    void adding_a_new_target_file_is_refused_and_the_error_names_the_cli_command_to_use() {
         assertThat(rig.post(TARGETS + "file:new.txt", "").body()).contains("'weir reload'");
 
         rig.operations.replace(

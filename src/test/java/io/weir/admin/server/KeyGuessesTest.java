@@ -53,7 +53,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void local_clients_are_delayed_on_each_attempt_instead_of_locked_out() {
+    void api_key_attempts_from_local_clients_are_delayed_instead_of_locked_out() {
         AtomicInteger turns = new AtomicInteger();
         KeyGuesses slow = new KeyGuesses(turns::incrementAndGet);
         assertThat(slow.grantThrottled("a-guess-more", keys)).isEqualTo(Grant.NONE);

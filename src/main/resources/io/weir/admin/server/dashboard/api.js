@@ -2,7 +2,8 @@
 
 const KEY = 'weir-key';
 const READ_TIMEOUT_MS = 5000;
-// A change can wait for the disk and for the peers, and it continues even if the browser stops waiting.
+// A change gets a longer timeout, because the node may wait for its disk and its peers. The node completes the change
+// even after a timeout.
 const CHANGE_TIMEOUT_MS = 30000;
 const ROOT = '/api/v1/';
 

@@ -1,4 +1,4 @@
-// The panels for drains and for circuits that are not closed. Each is hidden while it is empty.
+// Two panels: one for drains, and one for open or half-open circuit breakers. An empty panel is hidden.
 
 import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
 import { isDrained } from './targets.js';
@@ -19,7 +19,7 @@ export function render(seen, isLive, act) {
   updateList(byId('circuit-list'), open.slice(0, SHOWN), (row) => row.pair, circuitItem, (element, row) => fillCircuit(element, row, ageMs));
 }
 
-/** A target may be in several groups of its proxy; it has one drain and one circuit there. */
+/** Keeps one row per proxy and target. A target in several groups of a proxy has only one drain and one circuit. */
 function unique(rows) {
   return [...new Map(rows.map((row) => [row.pair, row])).values()];
 }

@@ -1,4 +1,4 @@
-// The panel for cluster nodes and this node's VIPs. It is hidden if there are neither.
+// The panel for cluster nodes and this node's VIPs. It is hidden if there is no cluster and no VIP.
 
 import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
 import { NOTHING, count, plural, span } from './words.js';

@@ -5,7 +5,7 @@ import { get, Refused, stream } from './api.js';
 import { clock } from './words.js';
 
 const KEPT = 100;
-// Route events have their own limit, because one reload can change thousands of routes and would evict all others.
+// Route events have their own limit. Otherwise a reload that changes thousands of routes would evict all other events.
 const KEPT_ROUTES = 20;
 const FIRST_PAUSE_MS = 1000;
 const MAX_PAUSE_MS = 15000;
@@ -37,7 +37,7 @@ const TONES = {
 
 const pause = (milliseconds) => new Promise((resume) => setTimeout(resume, milliseconds));
 
-/** Calls back with each event until the key is rejected. */
+/** Passes each event to `onEvent`. Returns when the node rejects the API key. */
 export async function listen(onEvent) {
   let wait = FIRST_PAUSE_MS;
   for (;;) {

@@ -3,12 +3,12 @@
 // All times are the node's uptime, so a slow response or a sleeping browser cannot distort a rate. The history belongs
 // to one run of one node. It is discarded when the node restarts, or when another node answers at the same address.
 
-/** Change the number when the format changes. Data of other formats is then ignored. */
+/** Increase the number in this key when the stored format changes, so that old data is ignored. */
 const STORAGE_KEY = 'weir-history-1';
 
 export const WINDOW_MS = 5 * 60 * 1000;
 
-/** Events trigger extra polls. Skipping those limits a series to 200 samples. */
+/** The minimum time between samples. Events trigger extra polls, so this limit keeps a series to 200 samples. */
 const MIN_STEP_MS = 1500;
 
 /** A longer time between two samples is a gap: the rate is unknown, and the graph is interrupted. */
@@ -21,8 +21,8 @@ let runId = null;
 let times = [];
 
 /**
- * The series by key. `values` ends at the last entry of `times`, and has null for an unknown value. `counter` is the
- * last reading, and `shownAt` is when the series was last drawn.
+ * Maps a key to its series. A series has `values` (null where unknown), the last `counter` reading, and `shownAt`, the
+ * time when it was last drawn. The last value belongs to the last entry of `times`.
  */
 let all = new Map();
 

@@ -65,7 +65,7 @@ function askForKey(why) {
   byId('key').focus();
 }
 
-/** Forgets the key and reloads the page, keeping only the reason for display. */
+/** Signs out: forgets the API key and reloads the page. The new page shows `why` as the reason. */
 function leave(why) {
   forgetKey();
   history.clear();

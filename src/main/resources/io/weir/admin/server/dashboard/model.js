@@ -2,7 +2,7 @@
 
 import { lastOf, seriesOf } from './history.js';
 
-/** The states of a target, worst first, each with its tone, symbol and label. */
+/** The states of a target, worst first, each with its tone (the severity that selects a color), symbol and label. */
 const STATES = {
   failing: ['bad', '✕', 'Failing, still used'],
   unresolved: ['bad', '✕', 'No address'],
@@ -45,7 +45,7 @@ function stateOf(target, drain, circuit) {
   return state(target.status === 'unknown' ? 'unchecked' : 'serving');
 }
 
-/** Whether the other columns already make the reason clear. */
+/** Whether the other columns already explain the target's weight, so that its reason text can be omitted. */
 function isReasonObvious(target) {
   if (target['max-connections'] !== null) return false;
   return target['reason-kind'] === 'excluded' ? target.cause === 'unhealthy' : target['reason-kind'] === 'configured' && !target.backup;

@@ -6,14 +6,14 @@ import * as history from './history.js';
 const PERIOD_MS = 2000;
 const LOST_MS = 6000;
 
-/** The poll period of a hidden tab, whose title still shows problems. */
+/** The poll period while the tab is hidden. Polling continues because the tab's title shows problems. */
 const HIDDEN_PERIOD_MS = 10000;
 const HIDDEN_LOST_MS = 90000;
 
-/** The longest time between polls of target data, which can change without a new generation. */
+/** Targets are fetched when the status's `generation` changes, and at least this often, to catch other changes. */
 const SLOW_MS = 10000;
 
-/** The configuration is large and rarely changes. */
+/** The poll period for the configuration, which is large and rarely changes. */
 const CONFIG_MS = 30000;
 
 /** The latest data from the node. */
@@ -33,7 +33,7 @@ export const seen = {
   clusterAt: 0,
   /** When the targets were last fetched, by performance.now(). */
   targetsAt: 0,
-  /** The nonzero counts of failed connections by failureKey(), each with the node's uptime at its last increase. */
+  /** Maps failureKey() to a nonzero count of failed connections, and to the node's uptime when the count last rose. */
   failureCounts: new Map(),
 };
 
@@ -121,7 +121,7 @@ function listenerOf(listen) {
 
 export const failureKey = (one) => `${one['proxy-name']}|${one['target-id']}|${one.failure}`;
 
-/** The first counts of a run are not recent failures, because their age is unknown. */
+/** Records when each failure count last rose. The first counts from a node have an unknown age, and count as old. */
 function recordFailures(traffic, isNewRun) {
   const entries = traffic.failures.map((one) => {
     const before = seen.failureCounts.get(failureKey(one));

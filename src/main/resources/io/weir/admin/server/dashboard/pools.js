@@ -1,12 +1,12 @@
-// The rows of totals in the table of targets. They cover all targets, whatever the filter and the page show.
+// The rows of totals in the targets table. Totals include targets that are filtered out or on another page.
 
 import { lastOf, seriesOf } from './history.js';
 import { NO_COUNTERS, countersOf, groupsOf } from './model.js';
 import { count, plural } from './words.js';
 
 /**
- * Returns the rows of totals above each pool, by the pool's key. The first row is the proxy's. A proxy with routes has
- * several pools, and then each pool has a second row.
+ * Maps each pool (a group of targets) to the rows of totals that are shown above it. The first row has the proxy's
+ * totals. If the proxy has several pools, a second row has the pool's own totals.
  */
 export function totalsOf(seen) {
   const traffic = new Map(seen.traffic.proxies.map((proxy) => [proxy['proxy-name'], proxy]));
@@ -34,10 +34,10 @@ export function totalsOf(seen) {
 }
 
 /**
- * The data path counts by proxy and target, not by route. If a target is also in another pool of the same proxy, the
- * pool's sums are therefore upper bounds.
+ * Builds a pool's row of totals. The data path counts by proxy and target, not by route. So the totals are only upper
+ * bounds if the pool shares a target with another pool of the same proxy.
  *
- * @param uses the rows of each target of the proxy
+ * @param uses maps each of the proxy's targets to its rows, one for each pool that contains it
  */
 function poolOf(pool, uses) {
   const rows = [...new Map(pool.map((row) => [row.target, row])).values()];

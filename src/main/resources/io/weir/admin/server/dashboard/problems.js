@@ -65,7 +65,7 @@ function* ofNode(seen) {
   }
 }
 
-/** Skips dead peers and groups without a target, which ofCluster and ofGroups report in more detail. */
+/** The problems in the node's status, except dead peers (see ofCluster) and groups without a target (see ofGroups). */
 function* ofOutages(seen) {
   for (const outage of seen.status.outages.filter((one) => !['peer_dead', 'no_target'].includes(one.kind))) {
     const tone = outage['stops-traffic'] ? 'bad' : 'warn';
@@ -133,7 +133,7 @@ function* ofTargets(seen) {
   }
 }
 
-/** Checks can pass while clients fail, as when a server has no route back to some of them. */
+/** Problems from failed connections. Health checks can miss these, as when a target has no route to some clients. */
 function* ofFailures(seen) {
   const isRecent = (one) => seen.traffic['uptime-ms'] - seen.failureCounts.get(failureKey(one)).increasedAt < RECENT_MS;
   const recent = seen.traffic.failures.filter((one) => TARGET_FAILURES.includes(one.failure) && isRecent(one));

@@ -8,7 +8,7 @@ function of(verdict) {
   return REASONS[verdict.reason] ?? [verdict.verdict === 'dropped' ? 'bad' : null, ''];
 }
 
-/** The severity while the counter is rising; null if it is harmless. */
+/** The severity to show while a reason's packet counter is rising; null if the reason is harmless. */
 export const toneOf = (verdict) => of(verdict)[0];
 
 export const meaningOf = (verdict) => of(verdict)[1];

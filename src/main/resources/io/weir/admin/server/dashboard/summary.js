@@ -1,10 +1,10 @@
-// The peers and the running revision, beside the problems.
+// The summary beside the list of problems. It shows the peers and the running configuration revision.
 
 import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
 import { isClustered } from './poll.js';
 import { plural, span } from './words.js';
 
-/** The cluster panel lists all nodes. */
+/** The summary shows only this many peers, because the cluster panel lists them all. */
 const SHOWN_PEERS = 3;
 const RANKS = { bad: 0, warn: 1, good: 2, none: 3 };
 

@@ -83,7 +83,7 @@ export class Table {
     return row.level ? this.headingColumns : this.columns;
   }
 
-  /** Enables or disables a pager button. A disabled button passes the focus to the other one. */
+  /** Enables or disables a pager button. If the focused button is disabled, the focus moves to the `other` button. */
   allow(button, allowed, other) {
     const isFocused = document.activeElement === button;
     button.disabled = !allowed;

@@ -16,7 +16,7 @@ const CHIPS = [
   ['good', 'Up'],
 ];
 
-/** These orders keep the targets of a pool together, below their totals. The others rank targets across all pools. */
+/** The sort orders that keep the targets of a pool together, below their totals. Other orders mix the pools. */
 const GROUPED_ORDERS = ['worst', 'config'];
 
 const ORDERS = [
@@ -91,7 +91,7 @@ export function render(seen, isLive) {
 
 const isGrouped = () => GROUPED_ORDERS.includes(wanted.order);
 
-/** Gives all rows with the same `field` one rank, so that they stay together. The worst target decides the rank. */
+/** Gives rows with the same `field` the same sort rank, so that they stay together. Their worst state sets the rank. */
 function rankTogether(rows, field, rankField, rowCount) {
   for (const alike of Map.groupBy(rows, (row) => row[field]).values()) {
     const rank = alike.reduce((worst, row) => Math.min(worst, row.state.rank), Infinity) * rowCount + alike[0].order;
@@ -130,12 +130,12 @@ const STATE = {
     setAttribute(cell.firstChild, 'data-tone', row.state.tone);
     setText(cell.firstChild.firstChild, row.state.mark);
     setText(cell.firstChild.lastChild, row.state.word);
-    const since = row.circuit?.['since-ms'] ?? null; // the health column shows the age of the health status
+    const since = row.circuit?.['since-ms'] ?? null; // only a circuit's age; the health status has its own column
     setText(cell.lastChild, since === null ? '' : `for ${span(since + latest.ageMs)}`);
   },
 };
 
-/** @param number null if it is unknown */
+/** Formats a counter, with "≤" if it is an upper bound. `number` is null if the counter is unknown. */
 function amount(row, number, format) {
   return number === null ? NOTHING : (row.isUpperBound && number > 0 ? '≤\u00a0' : '') + format(number);
 }
@@ -176,7 +176,7 @@ function errorOf(row) {
   return row.status === 'unhealthy' ? row.error : `last error was ${row.error}`;
 }
 
-/** A finished drain still withholds the target's weight until it is undrained. */
+/** Whether a drain keeps new connections away from the target. A finished drain does so too, until it is cancelled. */
 export const isDrained = (row) => row.drain !== undefined && row.drain.status !== 'cancelled';
 
 function actions(act) {
@@ -197,7 +197,7 @@ function actions(act) {
       setAttribute(cell.firstChild, 'aria-label', `${word} ${row.target} in ${row.proxy}`);
       setAttribute(cell.lastChild, 'aria-label', `Weight of ${row.target} in ${row.proxy}`);
       for (const button of cell.children) button.disabled = !latest.isLive;
-      // A discovered target gets its weight from its source.
+      // A discovered target's weight cannot be edited, because it comes from an SRV record or a file.
       cell.lastChild.disabled ||= row.isDiscovered;
     },
   };
