@@ -1,7 +1,7 @@
 #!/bin/busybox sh
 # shellcheck shell=dash
 # SPDX-License-Identifier: Apache-2.0
-# The guest's init process: runs the trials and any tests, then powers off.
+# The guest's init process: runs trials.sh and any requested test classes, then powers off.
 /bin/busybox --install -s /bin
 mkdir -p /proc /sys
 mount -t proc proc /proc

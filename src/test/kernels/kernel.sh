@@ -6,7 +6,7 @@
 #   target/kernels/NAME/boot/vmlinuz-…     the kernel from the package NAME
 #   target/kernels/NAME/lib/modules/…      with modules.dep, which the package does not contain
 
-# shellcheck disable=SC2034 # used by the other scripts; the format is that of host.sh, which also lists these in TEST_PACKAGES
+# shellcheck disable=SC2034 # used by the other scripts; each entry is COMMAND=PACKAGE, and is also in TEST_PACKAGES in host.sh
 KERNEL_PACKAGES=(cpio=cpio depmod=kmod xz=xz-utils)
 
 # Modules for enter-host.sh.
@@ -83,7 +83,7 @@ install_modules() {
     done
 }
 
-# A line of modules.dep names a module and then its dependencies, in reverse load order.
+# Prints a module and its dependencies in load order. A line of modules.dep lists them in the reverse order.
 with_dependencies() {
     awk -v module="$1" '
         { name = $1; sub(/.*\//, "", name); sub(/\.ko.*/, "", name) }

@@ -6,10 +6,11 @@
 #
 # KERNEL is a Debian kernel package file, or the prefix of a version that apt offers (6.1, 6.12). A leading arm64: or amd64: selects
 # the architecture; the default is this machine's. "running" means this machine's own kernel, and needs root.
-# COMMAND is any version of clang. One boot tests the programs of all given compilers. The default is the programs of the build.
-# CLASS is the fully qualified name of a test class. The class also runs in the guest, as ./weir test last built it.
+# COMMAND is any version of clang. The BPF programs are compiled with each COMMAND, and all results are tested in one boot. By default, the
+# programs of the regular build are tested.
+# CLASS is the fully qualified name of a test class. The guest runs that class too, in the version that ./weir test last compiled.
 # The environment variable MEGABYTES shortens the transfers of CrossFamilyTest.
-# Finally prints one line per kernel. The exit code is 1 if a kernel failed, and 2 if a prerequisite is missing.
+# At the end, the script prints one line per kernel. The exit code is 1 if a kernel failed, and 2 if a prerequisite is missing.
 set -euo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Tests direct server return with a real Linux server. A Debian kernel in qemu decapsulates the packets, configured by the commands that
-# "weir backend" prints. The router in front of the server has an MTU of 1,400 bytes, less than the MSS assumes, so clients depend on its
-# ICMP errors. The test fails unless the health checks pass and every byte is echoed, for IPIP and GUE with each combination of inner and
-# outer address family.
+# "weir backend" prints. The link to the server has an MTU of 1,400 bytes, which is too small for the negotiated MSS. Clients therefore
+# depend on the router's ICMP errors. The test fails unless the health checks pass and every byte is echoed, for IPIP and GUE with each
+# combination of inner and outer address family.
 #
 #   tunnels.sh [MEGABYTES [KERNEL]]      MEGABYTES per tunnel (default: 20; there are eight tunnels); KERNEL as for cards.sh
 set -euo pipefail

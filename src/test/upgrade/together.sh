@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs a node of an earlier revision and a node of this one in one cluster: together.sh REVISION. Established connections move from one node
-# to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
-# If the earlier revision does not support full NAT, it must not receive full-NAT connections, and they must count as unprotected.
-# The same applies to connections from IPv6 to IPv4, which are open all the time and must not hinder the replication of the others.
-# Only the node of this revision has :per-datagram, :on-idle :reset, :source-networks and a file of targets. They must work beside the earlier
-# node, which must ignore the frames that compare discovered targets.
-# Flows of fragmented datagrams move between the nodes too.
+# Tests a cluster of two Weir versions: together.sh REVISION. The old node runs that Git revision, and the new node runs this source tree.
+# Established connections and flows of fragmented datagrams move from one node to the other and back. Fails if a connection is lost.
+# The old node may lack full NAT or IPv6-to-IPv4 translation. The new node must then not replicate such connections, and must count them as
+# unprotected. IPv6-to-IPv4 connections stay open meanwhile, and must not hinder the replication of other connections.
+# Only the new node uses :per-datagram, :on-idle :reset, :source-networks and a target file. These features must work in the mixed cluster.
+# The old node must ignore the cluster messages with which nodes compare their discovered targets.
+# Needs root, git, openssl and python3.
 set -euo pipefail
 
 revision=${1:?"say which revision the other node has, such as a tag"}
@@ -73,7 +73,7 @@ plug new front clients 192.0.2.2
 plug old back servers 10.77.2.1
 plug new back servers 10.77.2.2
 plug server eth0 servers 10.77.2.9
-# Only the node of this revision can fragment in full NAT, so only its link to the server has a smaller MTU.
+# Only the new node can fragment packets in full NAT, so only that node gets a smaller MTU on its link to the server.
 ip -n weirmix-new link set back mtu 1400
 ip -n weirmix-switch link set new-servers mtu 1400
 ip -n weirmix-client address add fd77:1::9/64 dev eth0 nodad
@@ -127,7 +127,7 @@ withheld=5 files=("$work/new.edn") # the number of connections that clients.py h
 sed -i 's/^{:proxies \[/&{:name "cross" :mode :full-nat :source-addresses ["10.77.2.2"] :listen {:interfaces ["front"] :address "fd77:1::2" :port 80}\
     :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 
-# Do not use in_host: a background function is a subshell, whose child would outlive the cleanup.
+# Do not use in_host here. A function in the background runs in a subshell, so the cleanup would kill the subshell but not the server.
 nsenter --net=/run/netns/weirmix-server python3 "$here/echo.py" 10.77.2.9 8080 &
 processes+=($!)
 for host in old new; do
@@ -213,12 +213,13 @@ connect idle idle 81
 await "the earlier node has a replica of the idle connection, but none of the datagrams" metric old lb_cluster_conntrack_sync "== $replicas + 1"
 await "the idle connection is reset" grep "was reset" "$work/idle.log"
 await "the earlier node has dropped its replica" metric old lb_cluster_conntrack_sync "== $replicas"
-# The quiet connections are older than the idle one, but their idle time starts only when the node with :on-idle takes them over.
+# The "quiet" connections must still work, although they are older than the "idle" connection that was just reset. Their idle timeout
+# started only when the new node, which has :on-idle, took them over.
 resume quiet "$quiet"
 [[ $expected == unprotected ]] || lead old
 resume routed "$routed"
 
-# These flows come last, because UDP flows stay until their timeout and would change the counts above.
+# Test fragmented UDP flows last, because UDP flows stay until their timeout and would change the replica counts above.
 for host in old new; do
 	await "the $host node has no replicas left" metric "$host" lb_cluster_conntrack_sync "== 0"
 done

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Upgrades a node under traffic. upgrade.sh REVISION runs that revision of this repository, kills it, and starts the current version on its
-# pinned maps. Then it reloads with keys that the revision may lack. Fails if a connection is lost or miscounted, or if one of those keys has
-# no effect, or if a fragmented datagram is lost. Needs root, git and python3.
+# Upgrades a node under traffic. upgrade.sh REVISION runs that Git revision of Weir, kills it, and starts the current version on the same
+# pinned maps. It then reloads the node with configuration keys that the old revision may not support. Fails if a connection is lost or
+# miscounted, if a new key has no effect, or if a fragmented datagram is lost. Needs root, git and python3.
 # Takes three minutes, mostly to build the revision.
 set -euo pipefail
 
@@ -122,7 +122,8 @@ kill -USR1 "$large"
 await "still work" "$work/large.log"
 echo "after the upgrade: $(tail -n 1 "$work/large.log")"
 
-# The new keys must work after the upgrade. :on-idle applies to the adopted connections too, and must end only the idle one.
+# The new configuration keys must work after the upgrade. :on-idle also applies to the connections from before the upgrade, and must reset
+# only the connection that is idle.
 printf '10.77.2.2:%d\n' 8080 8081 >"$work/spread.txt"
 cat >"$work/web.edn" <<EDN
 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}

@@ -19,7 +19,8 @@
 #   expect=silence                   client frames for another host are flooded to a promiscuous NIC, and must get no reply
 #         =routing                   clients connect directly to the backend on the listener's port, and Weir must not interfere
 
-# Maps the name of each load balancer NIC, also used in the guest, to its qemu device. NICs ending in 2 or 3 are the same model as NIC 1.
+# Maps each NIC of the load balancer to its qemu device. The guest uses the same NIC names. Names that differ only in a final 1, 2 or 3 are
+# NICs of the same model.
 # shellcheck disable=SC2034,SC2054 # used by lab.sh; the commas are qemu syntax
 CARDS=(
     virtio1=virtio-net-pci virtio2=virtio-net-pci virtio3=virtio-net-pci

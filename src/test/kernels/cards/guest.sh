@@ -118,7 +118,7 @@ add_addresses() { # NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
     ip -6 route replace "$4:/64" via "$2:2"
 }
 
-# Port 80 goes to the near backend, port 81 to the far one.
+# Prints the proxies' configuration. Port 80 goes to the directly connected backend, and port 81 to the backend behind a router.
 list_proxies() { # ADDRESS EXPECT, with LISTENERS and the near IPv6 TARGET
     case $1-$2 in
         vip-*)
@@ -167,7 +167,7 @@ balance() { # MODE [FILE-OF-PROXIES]
         (java_program run -c "$CONFIG") >"$LOG" 2>&1 &
         echo $! >/run/weir.pid
     fi
-    # Poll the log during the start: repeated curl calls would take CPU time from it.
+    # Poll the log instead of the admin API, because repeated curl calls would take CPU time from the starting node.
     until [[ $(<"$LOG") == *" ready: "* ]]; do
         if ! kill -0 "$(</run/weir.pid)" 2>/dev/null || ((SECONDS > deadline)); then
             tail -n 1 "$LOG"
@@ -196,8 +196,8 @@ rest() {
     balance tc /run/idle.edn >/dev/null
 }
 
-# Switches the clients' packets to one of the benchmarked forwarding methods. Packets still in flight from the previous method must not
-# reach conntrack: a connection that is tracked without NAT blocks the translation of its port for half a minute.
+# Selects the forwarding method to benchmark. Packets that are still in flight from the previous method must not reach conntrack. Conntrack
+# would track them without NAT, and would then not translate packets from the same ports for half a minute.
 forward_with() { # native, tc, nftables, routing, or for direct server return dsr or ipvs
     ipvsadm --clear
     sysctl -qw net.ipv4.conf.all.accept_local=1 # DSR replies have the VIP as their source, and pass through this host

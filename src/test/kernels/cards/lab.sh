@@ -113,7 +113,8 @@ start_servers() {
     done
 }
 
-# Prints the result cells for one address family: first those of the near client, then whether a small-MTU path works in both directions.
+# Tests one address family and prints a result cell per check. The first cells are for the directly connected client. The last cell tells
+# whether transfers work in both directions over the path with the small MTU.
 ask() { # FAMILY backend|vip (the destination)
     local near=10.0.0.2 far=10.9.9.2 near_port=8080 far_port=8080 vip=192.0.2.80
     [[ $1 == 4 ]] || near=fd00::2 far=fd00:ffff::2 vip=2001:db8::80
@@ -161,7 +162,7 @@ balancing() { # ARRANGEMENT MODE
     done
 }
 
-# Prints the counters that changed between two readings, without those that always change.
+# Prints the data path counters that increased during a test. Omits the counters for unrelated traffic, which always increase.
 counted() { # WRONG-CHECKSUMS
     (($1 == 0)) || printf '%s packets with a wrong checksum; ' "$1"
     awk 'NR == FNR { before[$1 $2] = $3; next }
@@ -169,7 +170,7 @@ counted() { # WRONG-CHECKSUMS
         "$LAB/before" "$LAB/after"
 }
 
-# Runs an arrangement in each mode, and records each mode before it starts.
+# Tests a NIC arrangement in each mode. Each mode is first written to $LAB/tried, so that the caller knows which mode has aborted.
 try() { # ARRANGEMENT MODE...
     local option mode words=()
     for option in "${!O[@]}"; do
@@ -211,7 +212,7 @@ replace_guest() { # ARRANGEMENT MODE STATUS
     boot
 }
 
-# For interactive debugging: runs input lines here, where the functions above are available (in_guest, on, ask, balancing).
+# A prompt for debugging. Evaluates each input line in this script, so that in_guest, on, ask and balancing can be called.
 command_line() {
     local line
     while read -e -r -p 'cards> ' line; do

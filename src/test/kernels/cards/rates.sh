@@ -10,7 +10,7 @@ FIRST_PORT=10000
 
 measure_rates() {
     local round contender port=$FIRST_PORT
-    # Packets with the flood's length are counted at the load balancer, and dropped before the server.
+    # Drop the flood's packets, recognized by their length, before they reach the server. The load balancer has already counted them.
     on backends nft "add table ip lab; add chain ip lab in { type filter hook prerouting priority -300; udp length $((8 + FLOOD_BYTES)) drop; }"
     for ((round = 0; round < ROUNDS; round++)); do
         for contender in native tc nftables routing dsr ipvs; do

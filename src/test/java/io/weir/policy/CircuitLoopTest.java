@@ -90,8 +90,8 @@ class CircuitLoopTest {
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
         // Each half-open phase should admit 3 trial connections. But the breaker reads the counters only once a second,
-        // so it may admit one extra second of traffic. That adds up to 20 / 4 connections, because clients open 20 per
-        // second and a half-open target gets a quarter of them.
+        // so it may admit one extra second of traffic. In that second, clients open 20 connections, and the half-open
+        // target gets a quarter of them.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -22,34 +22,34 @@ class ImbalanceTest {
             a full target attracts nothing       | 1 1   | 90 10       | - 0      | 0   | 0 0
             a group without connections is even  | 1 2   | 0 0         | - -      | 0   | 0 0
             """)
-    void the_surplus_is_the_difference_from_the_share(
+    void a_targets_surplus_is_its_open_connections_minus_its_weighted_share(
             String name, String weights, String open, String room, int absent, String surplus) {
         assertThat(imbalance(weights, open, room, absent).surplus()).isEqualTo(numbers(surplus));
     }
 
     @ParameterizedTest
     @CsvSource({"105 95, true", "106 94, false", "3 1, true", "4 0, false", "1 0, true"})
-    void five_percent_or_one_connection_is_tolerated(String open, boolean isBalanced) {
+    void a_target_within_five_percent_or_one_connection_of_its_share_is_balanced(String open, boolean isBalanced) {
         assertThat(imbalance("1 1", open, "- -", 0).isWithin(Imbalance.TOLERANCE_PERCENT))
                 .isEqualTo(isBalanced);
     }
 
     @Test
-    void steering_follows_the_deficits_but_keeps_the_weights_for_least_connections() {
+    void a_rebalance_weights_underloaded_targets_by_their_missing_connections_except_with_least_connections() {
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
     }
 
     @Test
-    void resets_are_reduced_in_proportion_but_never_increased() {
+    void the_resets_per_target_are_scaled_down_only_if_their_sum_exceeds_the_limit() {
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.limited(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);
     }
 
     @Test
-    void every_target_keeps_a_slot_in_a_steered_table() {
+    void during_a_rebalance_even_a_target_with_weight_zero_keeps_one_lookup_table_slot() {
         assertThat(Imbalance.slots(new int[] {0, 0, 333}, 4099)).containsExactly(1, 1, 4097);
     }
 
@@ -61,7 +61,7 @@ class ImbalanceTest {
                 absent);
     }
 
-    /** A dash stands for no limit. */
+    /** Parses numbers that are separated by spaces. A dash means "unlimited". */
     private static int[] numbers(String text) {
         return Stream.of(text.split(" "))
                 .mapToInt(word -> word.equals("-") ? Integer.MAX_VALUE : Integer.parseInt(word))

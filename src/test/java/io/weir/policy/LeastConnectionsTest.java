@@ -30,7 +30,7 @@ class LeastConnectionsTest {
             an empty one is not flooded                    | 100000/50 0/50      | true  | 6 94
             one of three is full                           | 1000/34 10/33 10/33 | true  | 6 47 47
             """)
-    void one_update_shifts_the_shares_to_less_loaded_targets(
+    void one_update_gives_less_loaded_targets_a_larger_share_of_new_connections(
             String situation, String loads, boolean weighted, String expected) {
         Map<Endpoint, Load> group = loads(loads);
 

@@ -52,7 +52,7 @@ class MaglevTest {
     }
 
     @Test
-    void targets_on_the_same_host_get_distinct_hash_keys_by_being_numbered_in_port_order() {
+    void targets_on_the_same_host_are_numbered_in_port_order_so_that_their_hash_keys_differ() {
         List<Endpoint> two =
                 List.of(Endpoint.of("10.0.0.1", 81), Endpoint.of("10.0.0.1", 80), Endpoint.of("fe80::1%a", 80));
         assertThat(Maglev.hosts(two)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");

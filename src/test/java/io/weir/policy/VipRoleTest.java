@@ -27,7 +27,7 @@ class VipRoleTest {
         "STOP,   FAULT,  fault,  was stopped",
         "STOP,   STOP,   stopped, stays",
     })
-    void the_role_follows_the_state_that_keepalived_reports(Told from, Told told, String word, String why) {
+    void a_nodes_vrrp_role_follows_the_state_that_keepalived_reports(Told from, Told told, String word, String why) {
         Transition<VipRole> transition = VipRole.first(from, 10).on(told, 20);
         assertThat(transition.state().word()).isEqualTo(word);
         assertThat(transition.isChange()).isEqualTo(!why.equals("stays"));

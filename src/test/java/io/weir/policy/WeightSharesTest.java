@@ -17,7 +17,7 @@ class WeightSharesTest {
     private static final int GROUPS = 1000;
 
     @Test
-    void effective_weights_keep_the_configured_sum_while_any_target_is_usable() {
+    void effective_and_configured_weights_have_the_same_sum_while_any_target_is_usable() {
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);

@@ -52,7 +52,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void a_truncated_file_is_still_readable() throws Exception {
+    void a_truncated_dns_cache_file_is_still_readable() throws Exception {
         Path path = directory.resolve("names");
         byte[] text = "web.test 10.0.0.1 10.0.0.2\nshop.test 2001:db8::1\n".getBytes(StandardCharsets.UTF_8);
         for (int length = 0; length <= text.length; length += 3) {

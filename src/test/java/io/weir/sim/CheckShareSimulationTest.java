@@ -169,7 +169,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_node_with_a_different_target_list_takes_no_part_in_sharing_health_checks() {
+    void a_node_whose_target_list_differs_from_its_peers_checks_all_its_targets_itself() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             NodeId other = cluster.anyNode();

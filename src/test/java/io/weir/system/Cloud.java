@@ -14,14 +14,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Simulates a cloud. A node's address hook writes permanent neighbour entries, which ARP announcements cannot change.
- * After a failover, the addresses that the old master took therefore work only if the new master takes them too.
+ * Simulates a cloud network, in which ARP announcements cannot move an address. A node takes a floating address by
+ * running its address hook, a script that writes permanent neighbour entries on the router and the servers. After a
+ * failover, these entries point to the old master until the new master's hook replaces them.
  */
 final class Cloud {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
-    /** The arguments are the directory with the owner of each address, the node, and the branches for the addresses. */
+    /**
+     * The template of a node's address hook. Its format arguments are the directory that records which node owns each
+     * address, the node's name, and one shell {@code case} branch per address.
+     */
     private static final String HOOK = """
             cd %s || exit
             action=$1
@@ -67,7 +71,7 @@ final class Cloud {
                 .formatted(host.namespace(), device, mac);
     }
 
-    /** Waits until no address is routed to another node. */
+    /** Waits until {@code master} owns every address that any node's hook has taken. */
     void awaitRoutedTo(Node master) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
             String others = Run.shell("grep -rLx %s %s || true".formatted(master, owners));

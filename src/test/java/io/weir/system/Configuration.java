@@ -263,7 +263,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // The file replaces the route's first server that no event removes.
+                        // List the route's target file only once, in place of server 0 or 2. Unlike server 1, these
+                        // servers are never removed from the configuration.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -77,9 +77,8 @@ final class Counts {
     }
 
     /**
-     * Whether this connection must appear in Weir's count of open connections. There are three exemptions: the
-     * connection may have been lost, an idle timeout is about to reset it, or it is half-closed in direct server return
-     * mode.
+     * Whether this connection must appear in Weir's count of open connections. It need not appear if it may have been
+     * lost, if an idle timeout is about to reset it, or if it is half-closed in direct server return mode.
      */
     static boolean isCertain(History history, Connection connection) {
         return !history.mayBeLost(connection)

@@ -129,7 +129,7 @@ enum Feature {
 
     REBALANCE(Kind.NEWER_EVENT),
 
-    /** The neighbours ignore ARP announcements, and learn of a new master only from its hook. See {@link Cloud}. */
+    /** The network ignores ARP announcements, so a new master must run a script to move the VIPs. See {@link Cloud}. */
     ADDRESS_HOOK(Kind.NEWER_SITE);
 
     /**
@@ -235,10 +235,10 @@ enum Feature {
             // If a server runs on a node, the router may send the server's replies back to that same node. Weir
             // forwards such replies but does not trust them, so it would miss the server's FIN; see docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
-            // A discovered target always has one port.
+            // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
             case TARGETS_FROM_SRV -> List.of(PORT_RANGE, HOST_NAMES);
-            // Weir refuses a hook with BGP. The test of two masters needs neighbours that use ARP.
+            // Weir refuses to combine :address-hook with BGP. TWO_MASTERS needs hosts that resolve the VIPs by ARP.
             case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);

@@ -20,7 +20,7 @@ record NodeEvents(Site site, History history) {
     /**
      * Restarts a node's process. The data path keeps forwarding, so no connection may fail.
      *
-     * @param start starts the stopped node, and returns when it runs
+     * @param start the action that starts the stopped node and waits until the node is running
      */
     void restart(boolean kills, Consumer<Node> start) {
         Node node = site.steering.active();

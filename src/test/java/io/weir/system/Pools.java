@@ -52,7 +52,7 @@ record Pools(Site site) {
                         .findFirst()));
     }
 
-    /** Returns a failed server to service as the manual describes, and waits for its configured weight to apply. */
+    /** Puts a failed server back into use as the manual describes, and waits until it has its configured weight. */
     void restore(Service service) {
         OPERATIONS_SUCCEED.await(
                 DETECTION,

@@ -24,18 +24,25 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Unbalances the services and rebalances them. The connections that the nodes report as reset must end at both ends.
- * The judge excuses no other connection.
+ * A test event that spreads each service's connections unevenly over its servers, and then requests a rebalance. Each
+ * connection that a node reports as reset must end at both the client and the server. The rebalance must not break any
+ * other connection.
  */
 final class RebalanceEvent {
 
-    /** The additional long-lived connections per service; few enough to keep each target below its limit. */
+    /** How many long-lived connections this event adds per service. They fit within a target's connection limit. */
     private static final int EXTRA = 24;
 
-    /** With fewer connections per node, even an empty server can be within one connection of its share. */
+    /**
+     * The test expects resets only if a service has at least this many connections per node. With fewer, even an empty
+     * server may count as balanced, because Weir tolerates a difference of one connection.
+     */
     private static final int ENOUGH = 6;
 
-    /** A rebalance is meant to stop when a handshake times out, which an earlier event can cause. */
+    /**
+     * The maximum number of attempts per rebalance. Weir stops a rebalance when a handshake fails, and an earlier test
+     * event can cause such a failure.
+     */
     private static final int TRIES = 10;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -95,7 +102,10 @@ final class RebalanceEvent {
         return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) || service.has(PER_DATAGRAM);
     }
 
-    /** Waits, because a node also refuses while a circuit is half-open. */
+    /**
+     * Waits until a request for the rebalance plan returns this HTTP status. The first requests may get another status,
+     * because a node refuses to rebalance while a circuit breaker is half-open.
+     */
     private static void awaitPlanStatus(Node node, Service service, int status) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
             Node.Answer answer = node.request("GET", "proxies/" + service.name() + "/rebalance", Map.of());
@@ -130,7 +140,7 @@ final class RebalanceEvent {
         awaitEnd(leaving::stream);
     }
 
-    /** Counts the additional connections that are still open. By chance, most may have been on the emptied server. */
+    /** Counts the added connections that are still open. Few may be left, if {@link #unbalance} closed most of them. */
     private long remaining(Service service) {
         return extra.stream()
                 .filter(one -> one.plan.service().equals(service) && one.isOpenAtClient())
@@ -163,8 +173,8 @@ final class RebalanceEvent {
                 reset.add(one);
                 openLike(one.plan);
             }
-            // The node also waits for clients that have ended by themselves, or have reconnected through another node.
-            // Further clients end that wait before its timeout.
+            // The node waits for the reset clients to reconnect. Some never do, because they have finished or have
+            // reconnected through another node. Open extra connections, so that the node need not wait for its timeout.
             if (report.path("message").asText().startsWith("waiting") && !own.isEmpty() && added[0] < EXTRA) {
                 openLike(own.get(added[0]++ % own.size()).plan);
             }

@@ -94,7 +94,7 @@ record Scenario(
         return withEvents(accidents, random);
     }
 
-    /** Inserts events that the last Weir release does not support. Like accidents, they change nothing else. */
+    /** Inserts events that the last Weir release does not support. The rest of the scenario stays the same. */
     private Scenario withNewerEvents() {
         Random random = Seed.random(Objects.hash(seed, Kind.NEWER_EVENT.name()));
         return withEvents(

@@ -79,7 +79,7 @@ final class Server implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** Repeats the step until the socket is closed. Like a real server, it logs a failed call and goes on. */
+    /** Runs {@code step} in a loop on a new thread until the listener is closed. I/O errors are only logged. */
     private void serve(Closeable listener, BooleanSupplier isClosed, Step step) {
         listeners.add(listener);
         acceptors.add(Thread.startVirtualThread(() -> {

@@ -21,16 +21,19 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The files of the services with {@link Feature#TARGET_FILES}, one for each route. All nodes read the same files. */
+/**
+ * Writes the files that list the targets of each service with {@link Feature#TARGET_FILES}. Each route has its own
+ * file. All nodes read the same files.
+ */
 record TargetFiles(Site site) {
 
-    /** The events before and after which the files change. */
+    /** The test events that {@link #changeAround} combines with a change of the target files. */
     static final Set<Feature> EVENTS =
             Set.of(Feature.KILL, Feature.RESTART, Feature.POWER_OFF, Feature.STANDBY, Feature.PLANNED_REBOOT);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** Whether a route takes a server from its file. */
+    /** Whether the route gets this server from its target file instead of from the configuration. */
     static boolean lists(Service service, Route route, int server) {
         return service.has(Feature.TARGET_FILES) && !(route == Route.DEFAULT && service.isBackup(server));
     }
@@ -49,7 +52,10 @@ record TargetFiles(Site site) {
                 .toList();
     }
 
-    /** @param isComplete whether a service's files have the server {@link Configuration#REMOVED} */
+    /**
+     * Writes all target files. A service's files list the server {@link Configuration#REMOVED} only if {@code
+     * isComplete} is true for that service.
+     */
     void write(Predicate<Service> isComplete) {
         for (Service service : services()) {
             for (String proxy : service.proxies()) {
@@ -78,9 +84,11 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Takes a server out of the files, deletes the files, and runs an event. The server must keep its connections and
-     * get no new ones, so a node that starts must use the targets that it has stored. Then the server returns.
-     * Services with backups keep the server, because the events expect their backups to be idle.
+     * Removes one server from the target files, deletes the files, runs the event, and then restores the complete
+     * files. The removed server must keep its connections and get no new ones. A node that restarts during the event
+     * finds no files, so it must use the target list that it has saved.
+     *
+     * <p>The server is not removed from services with backup servers, because the events expect backups to be idle.
      */
     void changeAround(Runnable event) {
         if (services().isEmpty()) {
@@ -117,7 +125,7 @@ record TargetFiles(Site site) {
         ending.end();
     }
 
-    /** Waits until each node has stored that a service lacks the server. */
+    /** Waits until the target list that each node saves on disk no longer contains the removed server. */
     private void awaitStored(Service service) {
         OPERATIONS_SUCCEED.await(
                 TIMEOUT,

@@ -72,9 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while, during which no connection may fail. Failures are excused during the last {@code
-     * History.LEAD_SECONDS} before a disruptive event. So this wait is longer than that period, or it would check
-     * nothing.
+     * Lets traffic run for a while, during which no connection may fail. The test ignores failures in the last {@code
+     * History.LEAD_SECONDS} before a disruptive event, so the wait must be longer than that to check anything.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());

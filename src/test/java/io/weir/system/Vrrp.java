@@ -85,8 +85,8 @@ final class Vrrp implements Steering {
 
     /**
      * Waits until the host has received the node's announcements. Then deletes the host's neighbour entries for the
-     * floating addresses, as if they had expired. Each entry is deleted only once. "ip neighbour flush" would also
-     * delete the entries that traffic creates meanwhile, and both masters answer a host that asks twice.
+     * floating addresses, as if they had expired. "ip neighbour flush" is unsuitable, because it repeats until the
+     * table is empty. A busy host could then send a second ARP request, which both masters would answer.
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

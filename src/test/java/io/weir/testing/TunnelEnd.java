@@ -42,7 +42,7 @@ public final class TunnelEnd {
     /**
      * Returns the shell command that makes an interface decapsulate the packets that it receives.
      *
-     * @param program where the compiled program is kept
+     * @param program the file for the compiled BPF program, which is created if it does not exist
      */
     public static String command(String device, Path program) {
         try {

@@ -1,4 +1,4 @@
-// faintTexts() has the texts whose colour has less contrast to what they stand on than WCAG 2.1 AA asks for, as "ratio: text".
+// faintTexts() returns each text whose contrast with its background is below the WCAG 2.1 AA minimum, as "ratio: text".
 
 function colour(text) {
   const numbers = text.match(/[\d.]+/g).map(Number);

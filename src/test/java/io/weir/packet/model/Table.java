@@ -35,7 +35,7 @@ final class Table {
         return flows;
     }
 
-    /** The flow of a client's packet, if it is in one of these states. */
+    /** Returns the flow that matches a client's packet, if the flow is in one of these states. */
     Flow ofClient(Key packet, Set<State> states, long now) {
         return find(flow -> flow.key.equals(packet), states, now);
     }
@@ -108,7 +108,10 @@ final class Table {
         turn(flow);
     }
 
-    /** Marks a half-open flow as the most recently used, so that it is evicted last. Other flows are never evicted. */
+    /**
+     * Marks a half-open flow as the most recently used, so that it is evicted last. Only half-open flows can be
+     * evicted.
+     */
     void turn(Flow flow) {
         flow.turn = flow.isIn(Flow.HALF_OPEN) ? ++turns : 0;
     }

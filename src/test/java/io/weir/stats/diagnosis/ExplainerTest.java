@@ -206,7 +206,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_shows_how_a_rebalance_steers_a_target() {
+    void explain_names_a_running_rebalance_as_the_reason_for_a_targets_weight() {
         assertThat(new Node("", "", Map.of(Endpoint.of("10.0.0.1", 80), "rebalancing")).explain("group", TCP))
                 .containsExactly(
                         "10.0.0.1:80 has the weight 100: rebalancing", "10.0.0.2:80 has the weight 100: as configured");
