@@ -7,12 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.model.Cidr;
 import io.weir.model.Prefixes;
 import io.weir.model.Settings;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StoredListTest {
 
@@ -53,6 +58,17 @@ class StoredListTest {
     @Test
     void embedded_access_lists_are_found_even_if_the_configuration_text_is_indented() {
         assertThat(allowed((TEXT + FORMAT_1).indent(2))).isEqualTo(LIST.all());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/./", "/other/../"})
+    void a_revision_cannot_read_a_foreign_file_by_embedding_a_list_under_another_spelling_of_its_name(
+            String detour, @TempDir Path foreign) throws IOException {
+        Files.writeString(foreign.resolve("list"), "203.0.113.7\n");
+        String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", foreign + detour + "list");
+
+        assertThatThrownBy(() -> SharedText.read(text, "revision 2", Settings.DEFAULT, Optional.empty(), Map.of()))
+                .hasMessageContaining("a revision can name only files in the directory of the node's own file");
     }
 
     @Test
