@@ -26,9 +26,11 @@ record_classes() {
 }
 
 # Arguments: a JDK, a class path, a class list, the output file, and more JVM options. The heap size is fixed, so that the archive
-# does not depend on the memory of the build host.
+# does not depend on the memory of the build host. The heap is large enough to avoid garbage collections while the classes load. With
+# such collections, two archives that were written under qemu contained different Java objects.
 dump_archive() {
-    "$1/bin/java" "${JVM_OPTIONS[@]}" -Xmx128m -Xshare:dump -XX:SharedClassListFile="$3" -XX:SharedArchiveFile="$4" \
+    local heap=(-Xms1g -Xmx1g -XX:NewSize=768m -XX:MaxNewSize=768m -XX:MetaspaceSize=512m)
+    "$1/bin/java" "${JVM_OPTIONS[@]}" "${heap[@]}" -Xshare:dump -XX:SharedClassListFile="$3" -XX:SharedArchiveFile="$4" \
         "${@:5}" -cp "$2" >"$TARGET/archive.log" 2>&1
 }
 
