@@ -98,7 +98,7 @@ public final class ClusterKeys {
                         .optional(Kind.millis(50, 10_000), Detection::pingTimeout),
                 keys.key("ping-req-count", "number of peers asked to ping an unresponsive node")
                         .optional(Kind.whole("peers are", 1, 10), Detection::indirectPings),
-                keys.key("suspicion-mult", "multiplier for the failure timeout")
+                keys.key("suspicion-mult", "scales the time until a silent peer is declared dead")
                         .optional(Kind.whole("multipliers are", 1, 10), Detection::suspicionMultiplier));
         if (read.pingTimeout().compareTo(read.pingInterval()) > 0) {
             keys.refuse(

@@ -27,7 +27,7 @@ public final class ControlKeys {
             "write a map such as {:algorithm :weighted-random}",
             LoadBalancing.DEFAULT,
             keys -> Optional.of(new LoadBalancing(
-                    keys.key("algorithm", "default algorithm; `:maglev` is a synonym for `:weighted-random`")
+                    keys.key("algorithm", "default algorithm. Both `:weighted-random` and `:maglev` select Maglev consistent hashing")
                             .optional(Kind.oneOf(Algorithm.class), LoadBalancing::algorithm),
                     keys.key("weighted", "whether `:least-connections` takes weights into account")
                             .optional(Kind.flag(), LoadBalancing::weighted),

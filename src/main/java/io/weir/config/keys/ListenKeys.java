@@ -100,10 +100,10 @@ public final class ListenKeys {
     /** Reads the VIPs. Returns an empty list for {@code :local}, which means every address of this host. */
     private static Optional<List<IpAddress>> addresses(Keys<Listen> keys) {
         Optional<List<IpAddress>> one = keys.key(
-                        "address", "virtual IP address (VIP), or `:local` for every address of this host")
+                        "address", "virtual IP address (VIP), or `:local` for all of this host's own addresses")
                 .maybe(
                         ADDRESS,
-                        "`:local`. With `:interfaces`, the default is any destination address",
+                        "`:local`; but see below if you set `:interfaces`",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
         Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(

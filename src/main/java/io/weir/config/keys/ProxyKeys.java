@@ -88,7 +88,7 @@ public final class ProxyKeys {
                 listen,
                 options.maybe(
                         "health-check",
-                        "the proxy's HEALTH-CHECK; setting it enables the checks",
+                        "a HEALTH-CHECK map, which turns on checks for this proxy",
                         HealthCheckKeys.STRUCTURE.over(healthDefaults),
                         "from SETTINGS",
                         ProxyOption.HEALTH_CHECK));
@@ -152,9 +152,9 @@ public final class ProxyKeys {
                 ProxyOption.HAIRPIN);
         Optional<Boolean> crossFamily = options.maybe(
                 "cross-family",
-                "in `:full-nat` mode, translate IPv6 clients to IPv4 if all targets are IPv4, and vice versa",
+                "translate between IPv4 and IPv6 in `:full-nat` mode",
                 Kind.flag(),
-                "`true` if a VIP needs that translation to reach the default targets",
+                "on if a VIP has no default target of its own IP version",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");

@@ -76,7 +76,7 @@ public final class SettingsKeys {
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key(
                                 "source-networks",
-                                "in full NAT with BGP, the prefixes that contain all nodes' source addresses")
+                                "prefixes that contain all nodes' source addresses, for full NAT with BGP")
                         .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
