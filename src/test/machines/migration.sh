@@ -103,9 +103,10 @@ verify_traffic
 
 step "switch the backup"
 follow moving-a-pair 1
+follow moving-a-pair 2
 verify_traffic
 step "switch the master"
-follow moving-a-pair 2
+follow moving-a-pair 3
 await "lb-1 has taken the VIP back" has_vip lb-1 192.0.2.80
 await_command lb-1 "weir status | grep -i 'VI_1.*master'"
 verify_traffic
@@ -127,7 +128,7 @@ replace_machine lb-1 251 clients
 provision lb-1 MASTER 101
 follow recovery 4
 verify_traffic
-follow moving-a-pair 2
+follow moving-a-pair 3
 await "the new lb-1 has the new VIP" has_vip lb-1 192.0.2.81
 verify_traffic
 
@@ -147,7 +148,7 @@ step "go back"
 command_for_traffic stop 192.0.2.81:80
 command_for_traffic allow-loss
 verify_traffic
-follow moving-a-pair 3
+follow moving-a-pair 4
 await "HAProxy on lb-1 serves again" answers 192.0.2.80:80 192.0.2.251
 verify_traffic
 [[ $(checksums lb-1 && checksums lb-2) == "$original" ]] || fail "the files differ from those before the migration"

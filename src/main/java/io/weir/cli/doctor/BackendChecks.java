@@ -13,6 +13,7 @@ import io.weir.model.Mode;
 import io.weir.model.ProxyOption;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Reachability;
+import io.weir.node.host.SourceUses;
 import java.io.UncheckedIOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -93,7 +94,26 @@ public final class BackendChecks {
                             backend + " does not answer (" + refusal.get() + "): start it, or check its firewall")));
         }
         reached.add(backend);
-        return connects ? Optional.of(good(backend + " answers")) : Optional.empty();
+        return connects
+                ? blockedSource(backend).or(() -> Optional.of(good(backend + " accepts connections")))
+                : Optional.empty();
+    }
+
+    /**
+     * Connects to a backend from the source NAT addresses, as clients do. Health checks come from the host's own
+     * address, so they pass even if the backend's firewall blocks all clients.
+     */
+    private Optional<Finding> blockedSource(Backend backend) {
+        for (IpAddress source : SourceUses.heldAddresses(backend.proxy(), desired.settings(), backend.endpoint())) {
+            Optional<String> refusal = Reachability.of(backend.endpoint(), Optional.of(source));
+            if (refusal.isPresent()) {
+                return Optional.of(
+                        problem(backend + " accepts connections from this host, but not from the source address "
+                                + source + " (" + refusal.get() + "): allow " + source
+                                + " in the backend's firewall, and check the backend's route to that address"));
+            }
+        }
+        return Optional.empty();
     }
 
     /**

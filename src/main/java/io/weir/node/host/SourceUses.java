@@ -52,6 +52,21 @@ public final class SourceUses {
     }
 
     /**
+     * Returns the target's source NAT addresses that this host has on an Ethernet interface. A VRRP backup has none.
+     * The host's default address toward the target is left out.
+     */
+    public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
+        HostAddresses host = HostAddresses.read();
+        try (RoutesToTargets routes = new RoutesToTargets()) {
+            return of(proxy, settings, List.of(target), host, routes::toLocalOrRemote).stream()
+                    .filter(use -> use.origin() != Origin.HOST)
+                    .flatMap(use -> use.address().stream())
+                    .filter(host.ethernet()::containsKey)
+                    .toList();
+        }
+    }
+
+    /**
      * Returns the source NAT addresses that one proxy's targets see. A target on this host is included only if its
      * connections are translated between IPv4 and IPv6, because otherwise it sees the clients' own addresses.
      */

@@ -58,7 +58,8 @@ public record Diagnosis(
                         "no reply: the server has no route back through this host ('ip route get CLIENT' there), or is down";
                     case DSR ->
                         "the handshake did not complete: the server lacks the VIP or its tunnel ('weir backend' prints what it needs), or is down";
-                    case FULL_NAT -> failure.meaning();
+                    case FULL_NAT ->
+                        "no reply: the server's firewall blocks Weir's source address ('weir doctor' tests it), or the server is down";
                 })
                 .orElse(failure.meaning());
     }

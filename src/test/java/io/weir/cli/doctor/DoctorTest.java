@@ -39,7 +39,7 @@ class DoctorTest {
             assertThat(examine("""
                             {:name "web" :listen {:interfaces ["lo"] :ports [80 443]}
                              :default-target {:ip "127.0.0.1" :health-check {:port %d}}}""".formatted(port)))
-                    .contains(Finding.good("the backend 127.0.0.1:" + port + " of web answers"));
+                    .contains(Finding.good("the backend 127.0.0.1:" + port + " of web accepts connections"));
         }
     }
 
