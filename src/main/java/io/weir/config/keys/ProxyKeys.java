@@ -90,7 +90,7 @@ public final class ProxyKeys {
                         "health-check",
                         "a HEALTH-CHECK map, which turns on checks for this proxy",
                         HealthCheckKeys.STRUCTURE.over(healthDefaults),
-                        "from SETTINGS",
+                        "no checks, unless SETTINGS enables them",
                         ProxyOption.HEALTH_CHECK));
         Optional<Group> defaultGroup = keys.key("default-target", "backend servers: a TARGET, or a vector of them")
                 .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
@@ -103,13 +103,13 @@ public final class ProxyKeys {
                 .orElse(List.of());
         options.maybe(
                 "hello-timeout-ms",
-                "how long SNI routing waits for the TLS ClientHello",
+                "how long SNI routing waits for the TLS ClientHello. `:when-no-name :reject` raises the default to 30000",
                 HELLO_TIMEOUT,
-                "3000, or 30000 with `:when-no-name :reject`",
+                "3000",
                 ProxyOption.HELLO_TIMEOUT);
         options.optional(
                 "when-no-name",
-                "if no ClientHello can be read, `:default` skips the SNI routes, and `:reject` resets the connection",
+                "what to do without a readable ClientHello: use the default target, or reset the connection",
                 Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
@@ -154,7 +154,7 @@ public final class ProxyKeys {
                 "cross-family",
                 "translate between IPv4 and IPv6 in `:full-nat` mode",
                 Kind.flag(),
-                "on if a VIP has no default target of its own IP version",
+                "on if needed, such as for an IPv6 VIP with only IPv4 targets",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");
