@@ -27,7 +27,7 @@ public final class ControlKeys {
             "write a map such as {:algorithm :weighted-random}",
             LoadBalancing.DEFAULT,
             keys -> Optional.of(new LoadBalancing(
-                    keys.key("algorithm", "default algorithm. `:weighted-random` is an older name for `:maglev`")
+                    keys.key("algorithm", "default algorithm for all proxies")
                             .optional(Kind.oneOf(Algorithm.class), LoadBalancing::algorithm),
                     keys.key("weighted", "whether `:least-connections` takes weights into account")
                             .optional(Kind.flag(), LoadBalancing::weighted),

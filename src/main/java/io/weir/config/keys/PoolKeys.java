@@ -77,7 +77,7 @@ public final class PoolKeys {
                 ProxyOption.USE_BACKUPS);
         keys.optional(
                 "failback",
-                "switch back from a backup to a recovered primary target. With `false`, the primary stays drained until you run `weir undrain`",
+                "return to a primary target when it recovers. With `false`, the primary stays drained until you run `weir undrain`",
                 Kind.flag(),
                 ProxyOption.FAILBACK);
         keys.optional(

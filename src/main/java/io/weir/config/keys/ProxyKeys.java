@@ -114,7 +114,7 @@ public final class ProxyKeys {
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
                         "session-persistence",
-                        "keep each client on one target: `true` hashes the client's address, and a PERSISTENCE map enables a stick table")
+                        "keep each client on one target. Write `true` to hash the client's address, or PERSISTENCE options to use a stick table")
                 .optional(Persistence.KIND, Persistence.NONE, Persistence::of);
         options.set(ProxyOption.STORED_PERSISTENCE, persistence.stored());
         Optional<CircuitBreaker> breaker = keys.key("circuit-breaker", "the proxy's CIRCUIT-BREAKER")

@@ -184,7 +184,7 @@ public final class TargetKeys {
                         "port", "the target's port. If omitted, Weir keeps the client's destination port")
                 .maybe(
                         Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
-                        "optional if the proxy has several ports",
+                        "required, unless the proxy listens on several ports",
                         target -> Optional.of(target.destination().port()).filter(number -> number != 0));
         if (keys.has("srv") || keys.has("file")) {
             return keys.has("port")
