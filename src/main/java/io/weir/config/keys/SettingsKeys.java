@@ -90,7 +90,7 @@ public final class SettingsKeys {
                         .orElse(Map.of()))
                 .withAddressHook(keys.key(
                                 "address-hook",
-                                "name of the program in `:commands` that routes the VIPs and source addresses to the master")
+                                "program that moves the VIPs in a cloud, by its name in `:commands`")
                         .maybe(CommonKinds.NAME, "none", Settings::addressHook))
                 .withRevisions(atStart.key("revisions", "keep a versioned configuration that all nodes share")
                         .optional(Kind.flag(), Settings::revisions)));
