@@ -109,7 +109,7 @@ public final class ProxyKeys {
                 ProxyOption.HELLO_TIMEOUT);
         options.optional(
                 "when-no-name",
-                "what to do without a readable ClientHello: use the default target, or reset the connection",
+                "what to do without a readable ClientHello: skip the SNI routes, or reset the connection",
                 Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
@@ -154,7 +154,7 @@ public final class ProxyKeys {
                 "cross-family",
                 "translate between IPv4 and IPv6 in `:full-nat` mode",
                 Kind.flag(),
-                "on if needed, such as for an IPv6 VIP with only IPv4 targets",
+                "`true` if a VIP is IPv6 and all default targets are IPv4, or the reverse",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");

@@ -59,7 +59,7 @@ public record Diagnosis(
                     case DSR ->
                         "the handshake did not complete: the server lacks the VIP or its tunnel ('weir backend' prints what it needs), or is down";
                     case FULL_NAT ->
-                        "no reply: the server's firewall blocks Weir's source address ('weir doctor' tests it), or the server is down";
+                        "no reply: the server's firewall blocks Weir's source address ('weir explain' shows it), or the server is down";
                 })
                 .orElse(failure.meaning());
     }
