@@ -34,7 +34,7 @@ static __always_inline __u32 retries_of(const struct flow *flow)
 		       0;
 }
 
-/* Returns the value that flow.retries must have when the SYN is retried on the next target. */
+/* Computes flow.retries for the next attempt: one retry fewer, and the current target marked as tried. */
 static __always_inline __u32 retries_after(const struct flow *flow)
 {
 	__u32 retries = retries_of(flow);

@@ -48,11 +48,11 @@ changes_nothing() {
     diff <(echo "$before") <(state lb-1 lb-2) || fail "the nodes have changed: $*"
 }
 
-# The machines have no access to a package archive, and already have Weir's dependencies.
+# Lets Ansible log in to a host. Also removes the host's apt sources: no archive is reachable, and Weir's dependencies are installed.
 allow_ssh() {
     in_machine "$1" sh -ec 'install -D -m 600 /shared/key.pub /root/.ssh/authorized_keys; systemctl start ssh
         rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*'
-    # A replaced host has a new MAC address, which the other hosts learn only when their ARP entries expire.
+    # Retry, because a replaced host has a new MAC address. The other hosts learn it only when their ARP entries expire.
     await "$1 accepts SSH" in_machine admin ssh -o ConnectTimeout=3 -o StrictHostKeyChecking=no "192.0.2.25${1#lb-}" true
 }
 
@@ -106,7 +106,7 @@ say "both nodes have the new settings, and the new proxies as one revision"
 
 master=lb-1 backup=lb-2
 has_vip lb-1 || master=lb-2 backup=lb-1
-# shellcheck disable=SC2016 # the package's launcher expands it
+# shellcheck disable=SC2016 # the package's launcher expands $1
 later_package "$PACKAGE" "$SHARED/home/weir_$VERSION+later_$ARCHITECTURE.deb" \
     '/^exec /i [ "$1" != run ] || [ -e /etc/fixed ] || exit 1' usr/bin/weir
 set_version "$VERSION+later"

@@ -23,8 +23,8 @@ need_packages "${KERNEL_PACKAGES[@]}" qemu-system-aarch64=qemu-system-arm mke2fs
 WORK=$(mktemp -d)
 trap 'rm -rf "$WORK"' EXIT
 
-# Unpacks Debian's essential packages and the given dependencies, and records them as installed. Their maintainer scripts would take many
-# minutes under emulation, so this function creates the few files that a boot needs from them.
+# Unpacks Debian's essential packages and the given dependencies, and records them as installed. The packages' maintainer scripts are
+# skipped, because they would take many minutes under emulation. Instead, this function creates the few files that are needed to boot.
 unpack_system() {
     local state=$TARGET/debian/trixie-arm64 database=$SYSTEM/var/lib/dpkg file apt essential kernel
     say "unpacking Debian 13 for arm64"
@@ -54,7 +54,7 @@ make_disk() {
     cp -a "$SYSTEM" "$root"
     install -D "$PACKAGE" "$root/trial/weir.deb"
     install src/test/machines/arm64-guest.sh src/test/machines/client-and-server.sh "$root/trial/"
-    rm -r "$root/usr/lib/systemd/system-generators" # they would run at each reload, and this system needs none
+    rm -r "$root/usr/lib/systemd/system-generators" # not needed here, and generators run at each systemd reload
     mkdir -p "$units"
     printf '%s\n' '[Unit]' SuccessAction=poweroff-immediate FailureAction=poweroff-immediate '[Service]' Type=oneshot \
         ExecStart=/trial/arm64-guest.sh StandardOutput=tty >"$units/trial.service"

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Tests configuration changes on a pair that shares revisions. Each change is one command on one host. Sourced by pair.sh.
+# Tests configuration changes on a pair with a shared configuration. Each change is one command on one host. Sourced by pair.sh.
 
 serves_second() { echo "$(client http://192.0.2.81/) $(client 'http://[2001:db8::81]/')" | grep -x 'web-1 web-2'; }
 served_only_by() { for _ in 1 2 3 4 5 6; do [[ $(client http://192.0.2.80/) == "$1" ]] || return; done; }
 is_refused() { ! TIME=1 client http://192.0.2.80/ >/dev/null; }
 
-# Joining by invitation must give the second host the same files as a setup with explicit options and a copied keyring.
+# lb-2 was set up with explicit options and a copied keyring. Checks that it gets the same files by joining with "weir cluster invite".
 join_again() {
     local files=(/etc/weir/weir.edn /etc/weir/keyring /etc/keepalived/keepalived.conf) before
     [[ $(in_machine lb-1 cat "${files[@]:0:2}") == "$(in_machine lb-2 cat "${files[@]:0:2}")" ]] || fail "the hosts have different files"
@@ -19,7 +19,7 @@ join_again() {
     say "lb-2 has joined by one command"
 }
 
-# Arguments: the host, a sed script for the configuration, and options.
+# Runs "weir edit". Arguments: the host, a sed script that edits the configuration, and options for the command.
 edit() {
     echo "$2" >"$SHARED/edit.sed"
     in_machine "$1" env 'EDITOR=sed -i -f /shared/edit.sed' weir edit --yes "${@:3}"

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# A client behind eth0 and a web server behind eth1, in network namespaces and with only busybox. Sourced by tests that have their own
-# network namespace and their own /run. The VIP is 192.0.2.80, and the server is 10.0.0.1:80.
+# Creates a client behind eth0 and a web server behind eth1, each in a network namespace. Both use only busybox. The VIP is 192.0.2.80,
+# and the server is 10.0.0.1:80. The test that sources this file must have its own network namespace and its own /run.
 
-# Arguments: a namespace, this host's interface to it, and the first three octets of their network.
+# Creates a network namespace, linked to this host by a veth pair. Arguments: its name, this host's interface, and a prefix like 10.0.0.
 connect() {
     ip netns add "$1"
     ip link add "$2" type veth peer name eth0 netns "$1"

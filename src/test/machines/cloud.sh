@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs docs/clouds.md on a pair behind a router that ignores ARP announcements, and that routes the VIPs and the source address only as a
-# mock of the cloud's API says (cloud_api.py). The hooks and the CLIs are the real ones. The router has no uplink. Needs python3.
+# Runs the sh blocks of docs/clouds.md on a pair behind a simulated cloud router. The router ignores ARP announcements and has no uplink.
+# A mock of the cloud's API (cloud_api.py) sets the router's routes to the VIPs and to the full NAT source address. Weir's address hooks
+# and the clouds' command-line tools are real. Needs python3.
 #
 #   cloud.sh PACKAGE aws|hetzner [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 set -euo pipefail
@@ -43,7 +44,7 @@ role_is() { in_machine "$1" journalctl -q -u keepalived -o cat | grep '(clients)
 reports() { in_machine "$1" weir status | grep "address hook.*$2"; }
 reports_nothing() { local status && status=$(in_machine "$1" weir status) && [[ $status != *"address hook"* ]]; }
 
-# Whether the router sends all addresses to the host with this number.
+# Whether the router sends both VIPs and the source address to the given host. The argument is the last number of the host's address.
 routed_to() {
     local address
     for address in "$VIP" "$VIP6" "$SOURCE"; do
@@ -51,7 +52,7 @@ routed_to() {
     done
 }
 
-# The router never asks for a floating address by ARP or neighbour discovery: it drops the packets until the API adds a route.
+# The router never resolves a floating address by ARP or neighbour discovery. It drops packets to that address until the API adds a route.
 make_router() {
     ip netns add "$PREFIX-router"
     on router sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv4.conf.{all,default}.{send_redirects,rp_filter}=0
@@ -96,7 +97,7 @@ listen_on() {
     type_on lb-1 "sudo weir apply /shared/revision.edn"
 }
 
-# split on|off stops or restores all traffic between the balancers, over the switch and through the router.
+# "split on" blocks all traffic between the balancers, both on the switch and through the router. "split off" restores the traffic.
 split() {
     local action=add
     [[ $1 == on ]] || action=delete
@@ -156,7 +157,8 @@ serves >/dev/null || fail "a failing API has interrupted the service"
 rm "$SHARED/refuse"
 await "the outage is over" reports_nothing lb-1
 
-# The API stalls for the winner until the split is over, so that the loser is the last to take the addresses.
+# During the split both hosts are master, and afterwards lb-1 wins the election. Stall lb-1's API requests, so that lb-2 is the last to
+# take the addresses. lb-1 must then take them back.
 download
 await "the backup holds the download" in_machine lb-1 weir cluster sync
 touch "$SHARED/stall-lb-1"

@@ -5,9 +5,9 @@ to which the API has assigned it.
 
     cloud_api.py DIRECTORY NAME,NUMBER,MAC…
 
-A host has the addresses 192.0.2.NUMBER, 2001:db8::NUMBER and 10.0.0.NUMBER. MAC is that of its interface in the private network.
+A host has the addresses 192.0.2.NUMBER, 2001:db8::NUMBER and 10.0.0.NUMBER. MAC is the host's MAC address in the private network.
 Each request is logged in DIRECTORY/requests. While DIRECTORY/refuse exists, all requests are refused. While DIRECTORY/stall-NAME exists,
-that host's requests wait, and then fail.
+the requests of host NAME hang. They fail when that file is removed.
 """
 import json
 import subprocess

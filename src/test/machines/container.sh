@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Runs the image with Podman on Debian 13, using the unchanged files of packaging/container and the sh blocks of docs/containers.md. Tests
-# replacement under a download, reloads, that each capability and mount is needed, and the failover of a pair with keepalived on the hosts.
+# reloads, replacing the container during a download, and the failover of a pair with keepalived on the hosts. Also checks that each
+# capability and mount is needed.
 #
 #   container.sh IMAGE     IMAGE is built by ./weir package --format image
-# shellcheck disable=SC2016 # the machine's shell expands them
+# shellcheck disable=SC2016 # the machine's shell expands the variables
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 IMAGE=$(readlink -f "$1")
@@ -35,7 +36,8 @@ on() { : >"$OUTPUT" && type_on "$@"; }
 
 boot_container_host() {
     SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 boot "$1" "$2" clients # a machine cannot write to cgroups of version 1
-    # Podman's overlay storage cannot be on the machine's overlay. The machine has no kernel keyrings, and may lack the pids controller.
+    # Podman's storage needs a tmpfs, because its overlay cannot be stacked on the machine's overlay. Kernel keyrings and the pids limit
+    # are turned off, because the machine has no keyrings and may lack the pids cgroup controller.
     in_machine "$1" sh -ec 'mkdir -p /var/lib/containers; mount -t tmpfs storage /var/lib/containers
         printf "[containers]\nkeyring = false\npids_limit = 0\n" >/etc/containers/containers.conf'
 }
@@ -43,7 +45,7 @@ boot_container_host() {
 # Installs the shipped Quadlet file on a host, changed by a sed script.
 install_quadlet() { type_on "$1" "sed '$2' /shared/weir.container >$QUADLET; systemctl daemon-reload"; }
 
-# Expects that the service does not start if a sed script changes its Quadlet file, and that its log matches a pattern.
+# Breaks the Quadlet file and expects the start to fail. Arguments: what is missing, a sed script that removes it, and a log pattern.
 refuses_to_start() {
     install_quadlet lb-1 "s/^Restart=always/Restart=no/; $2"
     on lb-1 'if systemctl restart weir; then exit 1; fi
@@ -124,7 +126,7 @@ downloaded "Compose took over, and replaced the container"
 
 follow containers 4
 ! serves || fail "the data path still forwards after weir detach"
-refuses_to_start /proc/sys/net '\,^Volume=/proc,d' 'add --volume /proc/sys/net' # only a first attachment changes kernel settings
+refuses_to_start /proc/sys/net '\,^Volume=/proc,d' 'add --volume /proc/sys/net' # tested after the detach: only a first attach sets sysctls
 on lb-1 'ip address del 192.0.2.80/32 dev eth0; rm -r /etc/weir/*'
 
 boot_container_host lb-2 252

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# A download from a backend through the VIP that stays open during other steps. Source it after machines.sh, from a script that defines
-# client, fail and SHARED.
+# Functions that keep a download through the VIP open while other test steps run. Source this file after machines.sh. The calling script
+# must define the functions client and fail, and the variable SHARED.
 
 LARGE=128 # MB: far more than the sockets' buffers hold
 
-# Arguments: the backend machines; the default is web.
-# shellcheck disable=SC2120 # most callers name none
+# Starts the download in the background. Arguments: the backend machines; the default is web.
+# shellcheck disable=SC2120 # most callers pass no arguments
 download() {
     local backend
     BACKENDS=("${@:-web}")
@@ -20,8 +20,8 @@ download() {
     await "the download has begun" is_sending
 }
 
-# Reads only 640 KB per second, until the function "downloaded" asks for the rest. After 20 s it reads 128 KB per second, so that the
-# download also outlasts the steps on an overloaded host.
+# Copies its input at 640 KB per second. After 20 s it slows to 128 KB per second, so that the download outlasts the test steps even on
+# an overloaded host. The function "downloaded" lifts the limit.
 trickle() {
     local slower=$((SECONDS + 20))
     while [[ -e $SHARED/slow ]]; do

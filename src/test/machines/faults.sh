@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# shellcheck disable=SC2034 # guides.sh reads the faults and their signs.
-# Creates the network for the guides, and injects faults into its pair. Sourced after machines.sh. Each stage_… function causes one fault
-# for the client 192.0.2.9.
+# shellcheck disable=SC2034 # guides.sh reads FAULTS and SIGNS.
+# Creates the network for guides.sh, and injects faults into the pair of load balancers. Sourced after machines.sh. Each stage_… function
+# causes one fault for the client 192.0.2.9.
 
 FAULTS=(no_route_back no_vip denied no_port differ)
-# What the first commands of "Find a fault" must print for each fault.
+# For each fault, a pattern that must match the output of the first sh block in docs/troubleshooting.md.
 declare -A SIGNS=(
     [no_route_back]='192.0.2.9:.* 192.0.2.22:8080 +unanswered'
     [no_vip]='not at the VIP|192.0.2.22:80 +unanswered'
@@ -78,11 +78,11 @@ stage_no_port() {
     try
 }
 
-# The backup stops using the shared configuration, and its own file gets a different server.
+# Makes the nodes' configurations differ: the backup stops using the shared configuration, and gets a local file with another target.
 stage_differ() {
     local backup=lb-1
     [[ $(master) != lb-1 ]] || backup=lb-2
-    # shellcheck disable=SC2016 # The backup's shell expands them.
+    # shellcheck disable=SC2016 # The backup's shell expands the variables.
     in_machine "$backup" sh -ec 'settings=$(sed -n "s/:revisions true/:revisions false/; /:settings/,\$p" /etc/weir/weir.edn | sed "1s/^{//")
         echo "{:proxies [{:name \"web\" :listen {:address \"192.0.2.80\" :port 80} :mode :full-nat :default-target \"192.0.2.23:8080\"}] $settings" \
             >/etc/weir/weir.edn; systemctl restart weir'

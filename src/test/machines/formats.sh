@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Tests the .rpm and the tarball with the commands of docs/install.md, on hosts without a system libbpf: installation, successful and failed
-# upgrades under a download, a reboot, a refused removal, and removal. Also tests that a tarball and a package refuse to replace each other.
+# Tests the .rpm and the tarball with the commands of docs/install.md, on hosts without a system libbpf. It covers installation, successful
+# and failed upgrades during a download, a reboot, a refused removal, and removal. A tarball and a package must not replace each other.
 #
 #   formats.sh DEB RPM TARBALL [SUITE]     the packages are built by ./weir package; SUITE is bookworm or trixie
 #
-# The hosts run Debian with its rpm and dnf, so this tests neither SELinux nor the packages of RHEL. FORMATS selects some of "deb rpm tarball".
-# shellcheck disable=SC2016 # the machine's shell expands them
+# The hosts run Debian with Debian's builds of rpm and dnf, so neither SELinux nor RHEL's packages are tested.
+# The variable FORMATS lists the formats to test. The default is "deb rpm tarball".
+# shellcheck disable=SC2016 # the machine's shell expands the variables
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 (($# >= 3)) || { echo "usage: formats.sh DEB RPM TARBALL [SUITE]" >&2; exit 2; }
@@ -20,7 +21,7 @@ ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktem
 . src/test/machines/manual.sh
 trap 'clean_up; rm -rf "$SHARED"' EXIT
 
-# The numbers of the sh blocks in install.md. The block that removes a format follows the one that installs it.
+# For each format, the number of the sh block in install.md that installs Weir. The next block removes Weir.
 declare -A INSTALL_BLOCK=([deb]=1 [rpm]=3 [tarball]=5)
 [[ $(grep -c '^```sh$' docs/install.md) == 6 ]] || { echo "FAILED: docs/install.md has a block that is not run" >&2; exit 1; }
 
@@ -37,7 +38,7 @@ remove_commands() { block install sh $((INSTALL_BLOCK[$1] + 1)); }
 # Leaves the packages of one version in the machine's working directory: first, later or faulty.
 offer() { rm -f "$SHARED"/home/weir[-_]* && ln "$SHARED/$1"/weir[-_]* "$SHARED/home/"; }
 
-# Builds the rpm and the tarball from the tree. Arguments: their directory, and a suffix for the version.
+# Builds the rpm and the tarball from the files in $SHARED/tree. Arguments: the output directory's name, and a suffix for the version.
 # shellcheck disable=SC2034,SC2317 # the launcher's scripts use these variables and functions
 build_version() (
     ROOT=$PWD TARGET=$SHARED/$1
@@ -54,7 +55,8 @@ build_version() (
     done
 )
 
-# The later version has one more file and another weir.edn. The faulty version lacks that file again, and starts only if /etc/fixed exists.
+# Prepares three versions. "first" is the given packages. "later" adds the file only-later and changes weir.edn. "faulty" drops only-later,
+# and fails to start unless /etc/fixed exists.
 build_versions() {
     mkdir "$SHARED"/{home,first}
     cp "$DEB" "$RPM" "$TARBALL" "$SHARED/first/"
@@ -84,7 +86,7 @@ build_base_system() {
     rpmbuild --quiet -bb --define "_topdir $SHARED/rpmbuild" --define "_rpmdir $SHARED" --define '_rpmfilename base.rpm' "$SHARED/base.spec"
 }
 
-# Debian's iproute2 needs libbpf, so the library moves to a directory that only wrappers around those programs know.
+# Moves the system's libbpf off the library path. Debian's ip and tc need libbpf, so they get wrappers that set LD_LIBRARY_PATH.
 hide_libbpf() {
     lb sh -ec 'mkdir /opt/iproute2
         mv /usr/lib/*/libbpf.so* /opt/iproute2/
@@ -105,7 +107,7 @@ fresh_host() {
         rpm --install /shared/base.rpm 2>/dev/null'
 }
 
-# The machine's network namespace outlives it, but a real reboot also removes the interfaces that Weir has created.
+# A real reboot removes the interfaces that Weir has created. Here the network namespace survives, so delete those interfaces explicitly.
 reboot_host() {
     local device
     kill_machine lb
@@ -229,7 +231,7 @@ for format in $FORMATS; do
     fresh_host
     test_installation
     test_conflicts
-    if [[ $format != deb ]]; then # package.sh and pair.sh test this for the Debian package
+    if [[ $format != deb ]]; then # package.sh and pair.sh cover these steps for the Debian package
         test_upgrades
         [[ $format != tarball ]] || test_reinstallation
         test_refused_removal

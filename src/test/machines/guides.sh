@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs every sh block of the manual's guides on machines with the package, and stages the faults that "Find a fault" must show.
+# Runs every sh block of the manual's guides on machines with the package. Also injects faults, which the troubleshooting guide must find.
 #
 #   guides.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 #
-# The blocks of moving-a-pair.md are run by migration.sh, those of kubernetes.md by kubernetes.sh, and those of install.md by formats.sh.
-# container.sh runs those of containers.md, ansible.sh those of automation.md, and cloud.sh those of clouds.md.
+# Other scripts test these guides: moving-a-pair.md (migration.sh), kubernetes.md (kubernetes.sh), install.md (formats.sh),
+# containers.md (container.sh), automation.md (ansible.sh) and clouds.md (cloud.sh).
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}

@@ -5,7 +5,7 @@
 set -euo pipefail
 version=$(/shared/bin/kubeadm version --output short)
 
-# Runs kubeadm with the given arguments, but only the phases that match a pattern.
+# Runs only the kubeadm phases that match the pattern in $1. The other arguments are passed to kubeadm.
 phases() {
     local skipped
     skipped=$(printf '%s\n' preflight certs kubeconfig etcd control-plane kubelet-start wait-control-plane upload-config/{kubeadm,kubelet} \
@@ -25,5 +25,5 @@ systemctl daemon-reload
 systemctl start kube-apiserver
 # This phase connects to the control-plane endpoint while the API server is still starting.
 phases upload-config/kubeadm "$@"
-# The skipped phase wait-control-plane would wait for this.
+# Wait until the API server is ready, because kubeadm's wait-control-plane phase was skipped.
 curl --silent --fail --insecure --retry 60 --retry-delay 1 --retry-all-errors --output /dev/null https://127.0.0.1:6443/readyz

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs the blocks of docs/kubernetes.md on machines with the package, against real API servers: first behind the pair, then on its two hosts.
+# Runs the blocks of docs/kubernetes.md on machines with the package, against real API servers. The API servers first run behind the pair
+# of load balancers, and then on the load balancers themselves.
 #
 #   kubernetes.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 #
-# Kubernetes comes from conda-forge, which needs micromamba, and etcd from Debian. nginx stands in for the node ports.
+# Needs micromamba, to install Kubernetes from conda-forge. etcd comes from Debian. nginx simulates the NodePort services.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
@@ -42,18 +43,18 @@ copy() { in_machine "$1" tar -cPf - "${@:3}" | in_machine "$2" tar -xPf -; }
 
 give_kubeconfig() { in_machine "$1" cat /etc/kubernetes/admin.conf | in_machine "$2" sh -c 'cat >/root/.kube/config'; }
 
-# Starts another API server with the keys of the first, which "kubeadm join --control-plane" would fetch.
+# Starts a second API server. It gets a copy of the first server's keys, as it would with "kubeadm join --control-plane".
 join() {
     copy "$1" "$2" /etc/kubernetes/pki/{ca.crt,ca.key,sa.key,sa.pub,front-proxy-ca.crt,front-proxy-ca.key}
     type_on "$2" "kubeadm init --control-plane-endpoint 192.0.2.80:6443 --apiserver-advertise-address $3"
     await "the API server of $2 is healthy" has_health "$3:6443" healthy
 }
 
-# A watch is a kubectl process in a systemd unit. Each has a host and a socket.
+# A watch is a "kubectl get --watch" process in a systemd unit. These arrays map a watch's name to its host and its socket.
 declare -A host_of=() socket_of=()
 events=0
 
-# Prints the local address and the inode of a watch's connections. kubectl can reconnect silently, but not with the same socket.
+# Prints the local address and the inode of each socket of a watch. kubectl can reconnect silently, and a changed socket reveals that.
 socket() {
     local pid
     pid=$(in_machine "${host_of[$1]}" systemctl show --value -p MainPID "watch-$1")
@@ -70,7 +71,7 @@ start_watch() {
     [[ ${socket_of[$1]} =~ ^[0-9.:]+\ ino:[0-9]+$ ]] || fail "the watch $1 does not have exactly one connection: ${socket_of[$1]}"
 }
 
-# Starts a watch on each of these hosts, at the given API server. The watches are named HOST-at-ADDRESS.
+# watch_at SERVER OTHER HOST… starts a watch named HOST-at-SERVER on each host. OTHER is drained meanwhile, so the watches go to SERVER.
 watch_at() {
     local server=$1 other=$2 host
     type_on "$(master)" "weir drain $other:6443"
@@ -81,7 +82,7 @@ watch_at() {
     type_on "$(master)" "weir undrain $other:6443"
 }
 
-# Checks that these watches report a new object, on the connections that they began with.
+# Creates a Kubernetes namespace, and checks that the given watches report it without having reconnected.
 watches_continue() {
     local name=event-$((++events)) watch
     kubectl create namespace "$name" >/dev/null
@@ -136,7 +137,7 @@ boot_host cp-1 21
 boot_host cp-2 22
 follow getting-started 2
 
-# In front of the control plane. The third host of the guide never joins.
+# Scenario: the pair is in front of the control-plane hosts. The guide lists three such hosts, but this test starts only two.
 start_empty_etcd
 block kubernetes edn 1 >"$SHARED/home/kubernetes.edn"
 follow kubernetes 1
@@ -173,7 +174,7 @@ in_machine client systemctl stop 'controller-*'
 kill_machine cp-1
 kill_machine cp-2
 
-# On the control-plane hosts, with a new cluster.
+# Scenario: Weir and the API servers run on the same hosts. This uses a new Kubernetes cluster.
 start_empty_etcd
 block kubernetes edn 1 | sed 's/2\.21:/2.251:/; s/2\.22:/2.252:/' >"$SHARED/home/kubernetes.edn"
 follow kubernetes 4
@@ -188,7 +189,7 @@ watch_at 192.0.2.252 192.0.2.251 client lb-1 lb-2
 for _ in 1 2; do
     await "both nodes have all connections" both_ready
     from=$(master) to=$(backup)
-    # It is refused until the other host's keepalived has left its fault state.
+    # Retry, because "weir standby" is refused while the other host's keepalived is in the FAULT state.
     await_command "$from" "weir standby"
     await "$to has the VIP" has_vip "$to"
     watches_continue "${!host_of[@]}"
@@ -201,7 +202,7 @@ began=$SECONDS
 for host in client "$alive"; do
     await "the watch at the dead server is reset" has_lost_its_connection "$host-at-$lost"
 done
-# kubectl gives up by itself after 30 s of silence and an unanswered ping, which takes another 15 s.
+# kubectl itself gives up only after 45 s (30 s idle, then 15 s for an unanswered ping). An earlier reset must therefore come from Weir.
 ((SECONDS - began < 30)) || fail "Weir did not reset the watches at the dead server"
 say "$dead died: the watches at its API server are reset within $((SECONDS - began + 1)) s"
 watches_continue {client,"$alive"}"-at-$kept"
@@ -209,7 +210,7 @@ say "the watches at the API server of $alive continue on the same connections"
 stop_watches
 reconnect
 
-# Ingress. Each node answers with its name on the node port.
+# Scenario: ingress. Each Kubernetes node answers with its name on the node port.
 add_node() {
     boot "$1" "$2" clients
     in_machine "$1" sh -ec 'hostname >/var/www/html/index.html
@@ -221,7 +222,7 @@ add_node() {
 END
 }
 
-# Succeeds if 60 connections are all served, and by exactly these nodes.
+# Opens 60 connections. Succeeds if all are served, and the nodes that answered are exactly the given nodes.
 served_by() {
     local answers
     answers=$(in_machine client curl -sf --fail-early --max-time 3 -H 'Connection: close' 'http://192.0.2.80/?[1-60]') &&
@@ -229,7 +230,7 @@ served_by() {
 }
 
 script_keeps_the_file() {
-    # shellcheck disable=SC2016 # The machine's shell expands them.
+    # shellcheck disable=SC2016 # The machine's shell expands the variables.
     type_on "lb-1 lb-2" 'before=$(cat /etc/weir/ingress.txt); if '"$1"'; then exit 1; fi; [[ $(cat /etc/weir/ingress.txt) == "$before" ]]'
     served_by node-2 node-3 || fail "the ingress does not serve after: $1"
 }
@@ -242,7 +243,7 @@ add_node node-2 32
 add_node node-4 34 '"node.kubernetes.io/exclude-from-external-load-balancers": ""'
 block kubernetes bash 1 >"$SHARED/home/ingress-targets"
 block kubernetes edn 2 >"$SHARED/ingress.edn"
-# shellcheck disable=SC2016 # The machine's shell expands them.
+# shellcheck disable=SC2016 # The machine's shell expands the variables.
 echo 'text=$(<"$1"); echo "${text/:proxies [/:proxies [$(</shared/ingress.edn)}" >"$1"' >"$SHARED/add-ingress"
 EDIT="bash /shared/add-ingress" follow kubernetes 5
 await "both nodes serve" served_by node-1 node-2

@@ -9,7 +9,7 @@
 #   cut NAME                           disconnects all of the machine's links at once, as if the host had died
 #   kill_machine NAME                  kills the machine, as a power failure would; start NAME boots it again
 
-# Several sets of machines can run at the same time under different names.
+# To run several sets of machines at the same time, give each set its own RUN_NAME.
 RUN_NAME=${RUN_NAME:-m}
 MACHINES=/run/weir-machines-$RUN_NAME
 SWITCH=weir-$RUN_NAME-switch
@@ -19,7 +19,7 @@ for command in debootstrap systemd-nspawn; do
     command -v "$command" >/dev/null || { echo "needs $command: apt-get install debootstrap systemd-container" >&2; exit 1; }
 done
 
-# The Debian root file system of all machines. It is created once, in the build directory.
+# Creates the Debian root file system that all machines share, unless it already exists in the build directory.
 debian_root() {
     local suite=$1 root=$2
     [[ -e $root/.complete ]] && return
@@ -79,7 +79,7 @@ boot() {
     start "$name"
 }
 
-# Each machine has its own BPF file system, which is empty after a reboot. Only root can access it, as when systemd mounts it.
+# Starts a machine with its own empty BPF file system. Mode 700 matches the way systemd mounts that file system.
 start() {
     local name=$1 home=$MACHINES/$1
     mkdir -p "$home/bpf"
@@ -115,7 +115,7 @@ kill_machine() {
     leader=$(leader "$1") || true
     [[ -z $leader ]] || kill -KILL "$leader"
     await "$1 has ended" sh -c "! kill -0 $(<"$MACHINES/$1/pid") 2>/dev/null"
-    # A mount namespace created in the meantime would keep the file system alive, and the data path would keep forwarding.
+    # Delete the pins first. Another mount namespace may keep this file system alive after the umount, and Weir would then keep forwarding.
     rm -rf "${MACHINES:?}/$1"/bpf/*/
     umount "$MACHINES/$1/bpf"
 }
@@ -144,7 +144,7 @@ clean_up() {
     rm -rf "$MACHINES"
 }
 
-# Writes a package with the same files and a later version. Optional arguments change one file: a sed script and the file's path.
+# later_package FROM TO [SED_SCRIPT FILE] copies a .deb and raises its version. The sed script, if given, edits FILE in the copy.
 later_package() {
     local from=$1 to=$2 script=${3:-} file=${4:-} files
     files=$(mktemp -d)

@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # Runs the manual's sh blocks on machines. Sourced after machines.sh. In a block, a line "# on HOST" selects the host for the commands below
-# it. EDIT is the command that replaces the reader's editor.
+# it. The variable EDIT is a command that is used as $EDITOR, to make the edits that a user would make.
 
 OUTPUT=$SHARED/output followed=()
 
 fail() { echo "FAILED: $*" >&2 && cat "$OUTPUT" >&2 && exit 1; }
 expect_output() { grep -qE "$1" "$OUTPUT" || fail "the output does not match '$1'"; }
 
-# Runs a command as a reader would: every prompt is answered with yes, and the package is in the working directory.
+# type_on HOSTS COMMAND runs a command of the manual on each host, in the directory that has the package. Prompts are answered with yes.
 type_on() {
     local host
     for host in $1; do
-        # shellcheck disable=SC2016 # The machine's shell expands them.
+        # shellcheck disable=SC2016 # The machine's shell expands the variables.
         in_machine "$host" env EDITOR="${EDIT:-sed -i s/8080/80/}" bash -ec '
             cd /shared/home
             sudo() { case "$1 $2" in "apt install" | "weir setup" | "weir edit" | "weir apply" | "weir rebalance") "$@" --yes ;;
@@ -45,8 +45,8 @@ follow() {
     printf '%4d s  %s.md, block %s\n' "$SECONDS" "$1" "$2"
 }
 
-# Retries a command until it succeeds. A reader needs a few seconds to type it, and in that time keepalived elects a master and the peers
-# connect. A rebalance is refused until a slow start has ended.
+# Retries a command until it succeeds. The script is faster than a person who types, so keepalived may not have elected a master yet,
+# or the peers may not have connected. Also, a rebalance is refused during a slow start.
 await_command() {
     local status=0
     await "$2 succeeds" attempt "$@" || status=$?

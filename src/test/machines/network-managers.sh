@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Runs Weir on two hosts with firewalld: lb-1 has NetworkManager, and lb-2 has netplan with systemd-networkd. Each host first serves alone,
-# and then both form a pair. The firewall gets only the commands that Weir prints, and the VIPs must outlast every reconfiguration.
+# and then both form a pair. The firewall is opened only with the commands that Weir prints. The VIPs must survive every reconfiguration.
 #
 #   network-managers.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
-# These packages would change the other scripts' machines, so they get a root file system of their own.
+# Use a separate root file system, because firewalld and the network managers would affect the machines of the other scripts.
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE-managers} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
 . src/test/machines/machines.sh
@@ -16,7 +16,7 @@ trap 'clean_up; rm -rf "$SHARED"' EXIT
 say() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
 fail() { echo "FAILED: $*" >&2; exit 1; }
 client() { ip netns exec "$PREFIX-client" curl --silent --fail --noproxy '*' --max-time 3 "$@"; }
-# With cached neighbour entries, the data path would serve even a VIP that the host has lost.
+# Flush the client's neighbour cache first. With a cached entry, requests would succeed even if the host had lost the VIP.
 serves() {
     ip -n "$PREFIX-client" neighbour flush all
     [[ "$(client http://192.0.2.80/) $(client 'http://[2001:db8::80]/')" == 'web web' ]]
@@ -40,7 +40,7 @@ reconfigure() {
     say "$1 serves after: ${*:2}"
 }
 
-# Like reconfigure, but also checks that the command removes an address that is not Weir's. Otherwise it would prove nothing.
+# Like reconfigure, but first adds an unrelated address, which the command must remove. This proves that the command endangers the VIPs.
 reconfigure_removing() {
     in_machine "$1" ip address replace 192.0.2.99/32 dev eth0
     reconfigure "$@"
@@ -50,7 +50,7 @@ reconfigure_removing() {
 
 firewall_commands() { grep -o 'firewall-cmd --permanent.*' "$1" | sort -u; }
 
-# Runs the firewall commands of a host's log. The other arguments are options that must be among them.
+# open_firewall HOST OPTION… runs the firewall-cmd commands that Weir printed on the host. Each OPTION must appear in those commands.
 open_firewall() {
     local host=$1 commands option
     commands=$(firewall_commands "$SHARED/$host.log") || fail "no firewall command on $host: $(<"$SHARED/$host.log")"
@@ -160,7 +160,7 @@ for lb in lb-1 lb-2; do
     ! grep -E 'firewalld|networkd|NetworkManager' "$SHARED/doctor.log" || fail "the doctor still warns on $lb"
 done
 
-# Each host is reconfigured while it is the only one that runs keepalived, so that it has to keep or regain the VIPs itself.
+# Leaves keepalived running only on the first host. That host must then keep or regain the VIPs itself when it is reconfigured.
 only_master() {
     in_machine "$1" systemctl start keepalived
     in_machine "$2" systemctl stop keepalived

@@ -3,7 +3,7 @@
 # Tests that the installation tree runs a node in a root file system that has only glibc 2.28, libelf, zlib and a static busybox. It needs
 # micromamba, to install those libraries from conda-forge.
 #
-#   old-glibc.sh [TREE]      TREE is left by ./weir package; the default is target/tree/amd64
+#   old-glibc.sh [TREE]      TREE is the installation tree from ./weir package; the default is target/tree/amd64
 set -euo pipefail
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 TREE=${1:-$HERE/../../../target/tree/amd64}
@@ -12,7 +12,7 @@ TREE=${1:-$HERE/../../../target/tree/amd64}
 if [[ -z ${OLD_LIBRARIES:-} ]]; then
     OLD_LIBRARIES=$("$HERE/../conda.sh" glibc-2.28 sysroot_linux-64=2.28 elfutils)/..
     export OLD_LIBRARIES
-    # All processes and mounts end with these namespaces.
+    # Run this script again in new namespaces, so that its processes and mounts disappear when it exits.
     exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0" "$@"
 fi
 # shellcheck source=src/test/machines/client-and-server.sh
@@ -37,7 +37,7 @@ make_system() {
 	EDN
 }
 
-# Starts a node without a library, and expects advice instead of a stack trace.
+# Starts a node while the library $1 is missing. The error message must contain the advice $2, and no stack trace.
 names_missing_library() {
     local output
     mv "$SYSTEM$1" /run/library

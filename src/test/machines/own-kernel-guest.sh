@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs in the virtual machine of own-kernel.sh. Tests the first node of a pair before its peer exists, between a client and a backend in
+# Runs in the virtual machine of own-kernel.sh. Tests the first node of a pair before its peer exists. The client and the backend are
 # network namespaces. On success, the last line of output is "passed".
 set -euo pipefail
 export DEBIAN_FRONTEND=noninteractive
 trap 'echo "FAILED: $BASH_COMMAND"; journalctl --no-pager -n 40 -u weir -u keepalived' ERR
 
-# Arguments: a namespace, this host's interface to it, and the first three octets of their network.
+# Creates a network namespace, linked to this host by a veth pair. Arguments: its name, this host's interface, and a prefix like 10.0.0.
 connect() {
     ip netns add "$1"
     ip link add "$2" type veth peer name eth0 netns "$1"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Tests the package on a Debian with its own kernel, in qemu. The other machines use this host's kernel, and so do not cover TC without
-# links before 6.6, modules loaded on demand, or Debian's settings. own-kernel-guest.sh has the test steps.
+# Tests the package in qemu, on Debian with Debian's kernel. own-kernel-guest.sh has the test steps. The systemd-nspawn machines share this
+# host's kernel, so they cannot test TC attachment without BPF links (before Linux 6.6), modules loaded on demand, or Debian's settings.
 #
 #   own-kernel.sh PACKAGE [KERNEL [SUITE]]     KERNEL as for src/test/kernels/load-on.sh; the defaults are 6.1 and bookworm
 set -euo pipefail

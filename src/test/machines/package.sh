@@ -4,7 +4,7 @@
 # under traffic, a crash, a reboot, removal and purge.
 #
 #   package.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
-# shellcheck disable=SC2016 # the machine's shell expands them
+# shellcheck disable=SC2016 # the machine's shell expands the variables
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
@@ -112,7 +112,7 @@ lb systemctl --quiet is-active weir || fail "the service does not run after the 
 downloaded "to the previous version and back"
 measure
 
-# Use the access log's default path, with the logs directory that earlier versions created.
+# Recreate the logs directory of earlier versions, and enable the access log at its default path. The log must end up in /var/log/weir.
 lb runuser -u weir -- sh -ec 'cd /var/lib/weir; rm logs; mkdir logs; echo earlier >logs/access.log'
 lb sed -i 's,{:enabled false :path "/var/log/weir/access.log"},{:enabled true},' /etc/weir/weir.edn
 download
@@ -132,7 +132,7 @@ await "Weir serves after a reboot" serves
 say "after a power cut Weir serves again, including a target whose name no longer resolves"
 lb sh -ec 'cp /shared/good.edn /etc/weir/weir.edn; systemctl reload weir'
 
-# The remaining steps use a custom pin path. The package must find that path by itself, and create it at each boot.
+# The remaining steps use a custom :pin-path. The package's scripts must find that directory by themselves, and create it at each boot.
 lb sh -ec 'systemctl stop weir; weir detach' >/dev/null
 lb sed -i 's,:health-check-enabled,:pin-path "/sys/fs/bpf/weir-other" &,' /etc/weir/weir.edn
 lb systemctl start weir || fail "the service does not start with another pin path"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Records the README's animation, docs/failover.svg: the master of a real pair dies during a download. The file is replaced only if the
+# Records the README's animation, docs/failover.svg: the master of a real pair dies during a download. The SVG is replaced only if the
 # download survives.
 #
 #   record-failover.sh PACKAGE     PACKAGE is a .deb built by ./weir package. Use an idle host, because the recording shows real times.
@@ -38,7 +38,7 @@ set_up_pair() {
         boot "web-$web" "$web" backends
         in_machine "web-$web" /shared/web.sh
         in_machine "web-$web" install -m 644 /shared/large /var/www/html/
-        # Limit the rate at the server. With a slow reader instead, the client's socket buffer would hide the pause.
+        # Limit the rate at the server. If the client read slowly instead, its socket buffer would hide the pause during the failover.
         tc -n "$PREFIX-web-$web" qdisc add dev eth1 root tbf rate 32mbit burst 128k latency 50ms
     done
     boot lb-1 251
@@ -49,7 +49,7 @@ set_up_pair() {
     await "both nodes are ready" both_ready
 }
 
-# Prints the recorded text: a sample every half second. The master dies when a third of the file has arrived.
+# Prints the text of the animation: one progress line every half second. Kills the master when a third of the file has arrived.
 download_during_failover() {
     local began=${EPOCHREALTIME//[.,]/} curl tenths bytes master='' backup bar
     printf '\e[?25l\e[1mclient$ curl %s\e[0m\n\n  time  lb-1    lb-2    received\n' "$URL"
@@ -99,7 +99,7 @@ termtosvg record "$SHARED/failover.cast" --screen-geometry 62x22 --command "src/
 [[ -e $SHARED/survived ]] || fail "the download did not survive a failover"
 termtosvg render "$SHARED/failover.cast" "$SHARED/failover.svg" --template window_frame --min-frame-duration 100 --loop-delay 6000
 
-# The animation scrolls through the frames. Show the last frame in viewers that do not animate, and to readers who prefer reduced motion.
+# The SVG animates by scrolling through its frames. Show the last frame if the viewer cannot animate, or the user prefers reduced motion.
 # Also replace the template's bold green, which is unreadable on its background.
 last=$(grep -o 'transform:translateY([-0-9]*px)' "$SHARED/failover.svg" | tail -n 1)
 sed -e "0,/#screen_view {/s//@media (prefers-reduced-motion) { #screen_view { animation: none !important } } & $last;/" \

@@ -8,7 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 (($#)) || set -- --arch amd64,arm64
 WORK=$PWD/target/reproducible
 
-# Arguments: the clone's name, the time zone, the umask, and the options.
+# Arguments: the clone's name, the time zone, the umask, and the options for ./weir package.
 build() (
     umask "$3"
     git clone --quiet . "$WORK/$1"

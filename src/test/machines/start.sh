@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Measures how long the packaged node takes from its start until it forwards and until it is ready, and its resident memory at that point.
+# Measures two startup times of the packaged node: until it forwards, and until it is ready. Also measures its resident memory when ready.
 # The package is only unpacked, not installed. The node gets its own network namespace, /run and BPF file system.
 #
 #   start.sh PACKAGE [ROUNDS]      PACKAGE is built by ./weir package; the default is 5 rounds
@@ -10,8 +10,8 @@ set -euo pipefail
 PACKAGE=$1 ROUNDS=${2:-5} FILES=$(mktemp -d) NODE=
 trap '[[ -z $NODE ]] || kill "$NODE" 2>/dev/null; rm -rf "$FILES"' EXIT
 
-# Starts and stops the node. Prints the milliseconds until it forwards and until it is ready, its CPU milliseconds, and its megabytes. The
-# node forwards once the last interface is attached, because the tables are written first.
+# Starts and stops the node. Prints four numbers: time until it forwards (ms), time until it is ready (ms), CPU time (ms) and resident
+# memory (MB). The node writes its tables before it attaches to interfaces, so it forwards as soon as the last interface is attached.
 start() {
     local began line said='' attached='' ready='' fields
     began=${EPOCHREALTIME/[.,]/}
@@ -34,7 +34,7 @@ start() {
 column() { cut -d ' ' -f "$1" "$FILES/rounds" | sort -n; }
 median() { column "$1" | sed -n "$((ROUNDS / 2 + 1))p"; }
 
-# Arguments: a name and the settings.
+# Starts the node ROUNDS times and prints the medians. Arguments: a label for the output, and the contents of :settings.
 measure() {
     local round
     cat >"$FILES/weir.edn" <<-EDN

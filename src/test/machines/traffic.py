@@ -1,14 +1,16 @@
 """Servers and clients that measure outages.
 
     traffic.py server NAME PORT       greets each connection with NAME and the source address, then echoes
-    traffic.py clients ADDRESS…       the balancers' own addresses: connections from these went through HAProxy, all others through Weir
+    traffic.py clients ADDRESS…       runs the clients; each ADDRESS is a balancer's own address
+
+If the server sees an ADDRESS as a connection's source, the connection went through HAProxy. Otherwise it went through Weir.
 
 The clients open a connection to each service every 50 ms, and exchange lines over ten long-lived connections. They read commands from stdin:
 
     start IP:PORT, stop IP:PORT       start or stop the traffic to a service
-    verify FILE                       once every connection has worked again, prints the outages so far and creates the file
+    verify FILE                       wait until every connection has worked again, then print the new outages and create FILE
     allow-loss                        from now on, Weir may lose connections
-    end                               prints a summary; exits with 1 after a long outage or a connection that Weir lost
+    end                               print a summary; exit with 1 if an outage was too long or Weir lost a connection
 """
 
 import asyncio

@@ -7,7 +7,7 @@
 #
 # Environment: CONNECTIONS (default: 10000), RATE (new connections per second, default: 1000) and EARLIER. EARLIER is the package to
 # upgrade from, for example one with another table layout. The default is a package with the same files and a lower version.
-# shellcheck disable=SC2016 # the machine's shell expands them
+# shellcheck disable=SC2016 # the machine's shell expands the variables
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
@@ -19,9 +19,9 @@ JAVA_HOME=${JAVA_HOME:-$(compgen -G '/usr/lib/jvm/*25*' | head -n 1)}
 SERVER=
 trap '[[ -z $SERVER ]] || kill "$SERVER" || true; clean_up; rm -rf "$SHARED"' EXIT
 
-# Runs a program of the failover rig in a network namespace. The program replaces the calling shell, which runs in the background. It gets a
-# higher priority than the machines, because a client without CPU time would count answered handshakes as refused. With autogroup
-# scheduling, only the session's niceness has an effect.
+# Runs a Java program from io.weir.failover in a network namespace. Call this function in the background, because it replaces the shell.
+# The program gets a higher priority than the machines, because a client that lacks CPU time would count answered handshakes as refused.
+# Autogroup scheduling ignores a process's nice value across sessions, so the nice value of the session is set too.
 program() {
     exec setsid nice -n -10 sh -c '[ ! -e /proc/self/autogroup ] || echo -10 >/proc/self/autogroup; exec "$@"' - \
         nsenter --net="/run/netns/$PREFIX-$1" "$JAVA_HOME/bin/java" -Xmx512m -cp "$CLASSES" "io.weir.failover.$2" "${@:3}"
@@ -32,7 +32,7 @@ quietly_in() {
         { tail -n 20 "$SHARED/$1.log" >&2; exit 1; }
 }
 
-# Whether the service runs from the package's own files, with a different process id than the given one.
+# has_restarted HOST OLD_PID succeeds if the service has a new process that runs from /usr/lib/weir, not from the previous version's copy.
 has_restarted() {
     in_machine "$1" sh -ec 'now=$(systemctl show weir --value -p MainPID); [ "$now" != "$1" ]
         readlink "/proc/$now/exe" | grep -q ^/usr/lib/weir/; systemctl --quiet is-active weir' - "$2"

@@ -50,7 +50,7 @@ class LauncherTest {
             strings = {
                 "CliTest",
                 "CliTest,NodeCommandsTest",
-                "CliTest#status_prints_columns",
+                "CliTest#status_prints_aligned_tables_and_lists_interfaces_only_if_verbose",
                 "io.weir.cli.commands.CliTest",
                 "**/CliTest",
                 "!CliTest",

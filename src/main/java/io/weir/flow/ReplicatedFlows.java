@@ -228,8 +228,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Whether the stored replicas come from a flow table that the peer has since lost, for example in a reboot. The
-     * result stays true until this node has taken over the lost flows.
+     * Whether the peer has a new flow table, for example after a reboot, while this node still holds replicas from the
+     * old table. Becomes false once this node has taken over the old table's flows.
      */
     private boolean isOtherTable() {
         OptionalLong before = shadows.table(owner);

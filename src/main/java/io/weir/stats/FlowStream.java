@@ -51,7 +51,7 @@ public final class FlowStream implements AutoCloseable {
         /** Handles one event. {@code raw} is the event in the data path's original form, with its time and mode. */
         void seen(FlowEvent event, RawEvent raw);
 
-        /** Called when a connection sees a FIN or an RST. Only observers get these events; subscribers do not. */
+        /** Called on a connection's FIN or RST. This event is not published to the stream's subscriptions. */
         default void flagsChanged(Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {}
     }
 

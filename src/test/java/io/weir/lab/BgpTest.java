@@ -260,7 +260,7 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // Allow a margin, because ofOne (the servers' connections from node one) may include health checks.
+                    // Node one's connections are lost. Their count, ofOne, may include a few health checks.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",

@@ -36,8 +36,7 @@ final class StormLedger {
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // Start one entry before "then": the previous configuration may still have been in effect when the connection
-        // was opened.
+        // A change is recorded before it takes effect, so the previous configuration's servers are allowed too.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

@@ -56,7 +56,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void drains_spread_to_and_from_a_node_when_it_enables_drain_sharing_again() {
+    void a_node_exchanges_missed_drains_with_its_peers_after_drain_sharing_is_turned_back_on() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.plan().share(TWO, true, true, false);

@@ -16,7 +16,7 @@ public final class Excerpt {
         return message(String.valueOf(refused.getMessage()));
     }
 
-    /** Shortens a whole error message. Messages may be longer than quoted values. */
+    /** Like {@link #of(String)}, but for a whole error message, which gets a higher length limit. */
     static String message(String text) {
         return of(text, MAX_MESSAGE);
     }

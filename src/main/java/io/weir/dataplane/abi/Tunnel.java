@@ -16,7 +16,10 @@ public final class Tunnel {
 
     private Tunnel() {}
 
-    /** Encodes the tunnel to a target, with this host's address as the source. Returns 0 if no tunnel is used. */
+    /**
+     * Encodes the tunnel to a target, or returns 0 if {@code directReturn} uses no tunnel. The source field stays 0,
+     * which selects the source address of this host's route to the target.
+     */
     public static int of(DirectReturn directReturn, IpAddress target) {
         return directReturn.isTunnel()
                 ? directReturn.guePort() << PORT_SHIFT | Addresses.number(target.family()) << FAMILY_SHIFT

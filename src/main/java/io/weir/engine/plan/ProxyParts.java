@@ -239,7 +239,8 @@ final class ProxyParts {
         }
 
         /**
-         * @param same whether {@code served} had the same value when {@code last}, the previous result, was computed
+         * @param last this group's part in the previous plan
+         * @param same false if the group has changed from used to unused, or the reverse, since the previous plan
          * @param served whether a listener or route uses the group; an unused group gets no Maglev tables
          */
         private GroupPart group(

@@ -280,7 +280,7 @@ class CliTest {
     }
 
     @Test
-    void status_prints_columns() {
+    void status_prints_aligned_tables_and_lists_interfaces_only_if_verbose() {
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("LISTENER").doesNotContain("INTERFACE");
         assertThat(run("status", "-v", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);

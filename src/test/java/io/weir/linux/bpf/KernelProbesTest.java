@@ -52,7 +52,7 @@ class KernelProbesTest {
     }
 
     @Test
-    void the_services_capabilities_suffice_to_detect_all_features_even_if_uname_reports_an_old_kernel() {
+    void all_features_are_detected_with_only_four_capabilities_and_a_faked_old_kernel_version() {
         assertThat(report("setarch", "--uname-2.6", "setpriv", "--bounding-set=-all,+bpf,+net_admin,+net_raw,+perfmon"))
                 .startsWith("2.6.")
                 .endsWith(" " + TcHook.Kind.ofKernel() + " missing: []");

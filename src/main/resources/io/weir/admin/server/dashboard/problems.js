@@ -15,8 +15,8 @@ const NEARLY_FULL = 0.9;
 const RECENT_MS = 2 * 60 * 1000;
 
 /**
- * Failures that indicate a problem with the target. The other kinds are normal on the Internet, or appear as drop
- * reasons.
+ * The connection failures that are shown as problems of a target. Other failures are left out: incomplete handshakes
+ * are normal on the Internet, and Weir's own rejections are already shown as dropped packets.
  */
 const TARGET_FAILURES = ['refused', 'unanswered'];
 
