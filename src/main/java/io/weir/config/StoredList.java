@@ -113,7 +113,8 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         if (!line.startsWith(START) || words.length < 4) {
             throw new IllegalArgumentException("unknown format");
         }
-        // The parser normalizes the names of list files. Without the same here, "/etc/./x" would count as embedded, but
+        // The parser normalizes the names of list files. Without normalization here, "/etc/./x" would count as
+        // embedded, but
         // "/etc/x" would be read from the disk.
         return new StoredList(
                 Path.of(URLDecoder.decode(words[0], StandardCharsets.UTF_8)).normalize(),

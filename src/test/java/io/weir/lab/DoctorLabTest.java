@@ -130,7 +130,7 @@ class DoctorLabTest {
                     nft 'add rule inet f in ip saddr 10.0.0.254 drop'
                     """);
             assertThat(findings.get()).singleElement().satisfies(finding -> {
-                assertThat(finding.level()).isEqualTo(Finding.Level.PROBLEM);
+                assertThat(finding.level()).isEqualTo(Finding.Level.WARNING);
                 assertThat(finding.text()).contains("not from the source address 10.0.0.254");
             });
 

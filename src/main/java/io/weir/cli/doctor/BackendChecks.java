@@ -101,16 +101,20 @@ public final class BackendChecks {
 
     /**
      * Connects to a backend from the source NAT addresses, as clients do. Health checks come from the host's own
-     * address, so they pass even if the backend's firewall blocks all clients.
+     * address, so they pass even if the backend's firewall blocks all clients. A failure is only a warning, because
+     * the probe can also fail while clients work: a listener's port range can capture the reply, for example.
      */
     private Optional<Finding> blockedSource(Backend backend) {
+        if (backend.proxy().option(ProxyOption.MODE) != Mode.FULL_NAT) {
+            return Optional.empty();
+        }
         for (IpAddress source : SourceUses.heldAddresses(backend.proxy(), desired.settings(), backend.endpoint())) {
             Optional<String> refusal = Reachability.of(backend.endpoint(), Optional.of(source));
             if (refusal.isPresent()) {
-                return Optional.of(
-                        problem(backend + " accepts connections from this host, but not from the source address "
-                                + source + " (" + refusal.get() + "): allow " + source
-                                + " in the backend's firewall, and check the backend's route to that address"));
+                return Optional.of(warning(backend
+                        + " accepts connections from this host, but not from the source address "
+                        + source + " (" + refusal.get() + "): check that the backend's firewall allows " + source
+                        + ", and that the network routes that address to this host"));
             }
         }
         return Optional.empty();

@@ -88,10 +88,9 @@ public final class SettingsKeys {
                                 "none",
                                 all -> Optional.of(all.commands()).filter(some -> !some.isEmpty()))
                         .orElse(Map.of()))
-                .withAddressHook(keys.key(
-                                "address-hook",
-                                "program that moves the VIPs in a cloud, by its name in `:commands`")
-                        .maybe(CommonKinds.NAME, "none", Settings::addressHook))
+                .withAddressHook(
+                        keys.key("address-hook", "program that moves the VIPs in a cloud, by its name in `:commands`")
+                                .maybe(CommonKinds.NAME, "none", Settings::addressHook))
                 .withRevisions(atStart.key("revisions", "keep a versioned configuration that all nodes share")
                         .optional(Kind.flag(), Settings::revisions)));
     }

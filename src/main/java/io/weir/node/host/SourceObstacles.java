@@ -163,7 +163,7 @@ record SourceObstacles(
                         && isLeftBehindInFailover(use, targets, moving.get()))
                 .map(
                         use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
-                                + " does not move with the VIP, so its connections end at a failover: put a free address of the servers' network in :source-addresses. After 'weir setup --shared', the address moves automatically; otherwise add it to keepalived.conf too");
+                                + " does not move with the VIP, so its connections end at a failover: choose a free address in the subnet of the interface that leads to the servers, and put it in :source-addresses. After 'weir setup --shared', the address moves automatically; otherwise add it to keepalived.conf too");
         return Stream.of(fixed, routed, repliesLeaveHost(proxy, targets), missingHairpin(proxy, targets).stream())
                 .flatMap(lines -> lines.map(Finding::warning));
     }

@@ -59,7 +59,7 @@ public record Diagnosis(
                     case DSR ->
                         "the handshake did not complete: the server lacks the VIP or its tunnel ('weir backend' prints what it needs), or is down";
                     case FULL_NAT ->
-                        "no reply: the server's firewall blocks Weir's source address ('weir explain' shows it), or the server is down";
+                        "no reply: the server is down, or it blocks or has no route to Weir's source address ('weir explain' shows the address)";
                 })
                 .orElse(failure.meaning());
     }
