@@ -4,6 +4,9 @@
  * connection's packets can reach this node before the peer has replicated the flow. This node silently drops such
  * packets during that second. The client retransmits them, and by then the replica has normally arrived.
  *
+ * A node that has never had a peer does not wait. When such a node takes the VIP from another product, the clients of
+ * that product then get their RST at once. TCP's backoff would otherwise stretch the wait to more than three seconds.
+ *
  * If the replica never arrives and the target sends first, only the target is reset. A client that waits for the
  * target's data then hangs until its own timeout.
  */
@@ -11,6 +14,7 @@
 #define WEIR_FLOW_LATE_REPLICA_H
 
 #include "abi/diagnosis_maps.h"
+#include "abi/maps.h"
 #include "abi/scratch.h"
 #include "flow/table.h"
 #include "packet/hash.h"
@@ -38,6 +42,14 @@ static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, 
 	return free;
 }
 
+/* Whether any peer has ever connected to replicate its flows. Peers are numbered from 1, and a name is never erased. */
+static __always_inline bool has_had_peer(void)
+{
+	const struct shadow_owner *first = bpf_map_lookup_elem(&shadow_owners, &(__u32){ 1 });
+
+	return first && first->name[0];
+}
+
 /*
  * Call this for a packet of an unknown connection. If a peer may still replicate the flow, changes scratch->reason so
  * that the packet is dropped without an RST.
@@ -53,7 +65,7 @@ __noinline int wait_for_replica(struct scratch *scratch)
 	__u32 now = jiffies();
 	__u64 hash;
 
-	if (!scratch || !settings || !settings->replicates)
+	if (!scratch || !settings || !settings->replicates || !has_had_peer())
 		return 0;
 	key = &scratch->packet.key;
 	hash = hash_mix(settings->table_key, (__u32)key->source_port << 16 | key->destination_port);

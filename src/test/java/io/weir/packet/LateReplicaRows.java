@@ -8,6 +8,7 @@ import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Transport.ACK;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.linux.bpf.BpfMap;
@@ -52,6 +53,12 @@ final class LateReplicaRows {
                             story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
                         })
                         .counting(CONNECTION_UNKNOWN),
+                Row.of("a node that has never had a peer resets an unknown connection at once", story -> {
+                            Packet data = FullNatRows.fullNat(story).request(ACK);
+                            enableReplication(story, 2);
+                            withoutPeers(story, () -> story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data)));
+                        })
+                        .counting(CONNECTION_UNKNOWN),
                 Row.of("an unknown connection to a listener with SNI routes also waits for its replica", story -> {
                             Packet data = story.tcp(Role.CLIENT, Role.VIP, ACK);
                             story.routeByName();
@@ -63,11 +70,29 @@ final class LateReplicaRows {
                         .counting(FLOW_PENDING, CONNECTION_UNKNOWN));
     }
 
+    /** Enables replication, and registers a peer as its replication stream does. */
+    private static void joinCluster(Story story, int ageSeconds) {
+        enableReplication(story, ageSeconds);
+        story.path().shadows().noteTable(PeerFlows.PEER, 1);
+    }
+
+    /** Hides the first peer for a while. Test cases share one data path, so an earlier case may have registered one. */
+    private static void withoutPeers(Story story, Runnable work) {
+        BpfMap peers = story.path().objects().map(MapShape.SHADOW_OWNERS);
+        MemorySegment first = peers.get(1);
+        peers.put(1, FlowCommandAbi.ShadowOwner.LAYOUT.allocate());
+        try {
+            work.run();
+        } finally {
+            peers.put(1, first);
+        }
+    }
+
     /**
      * Enables replication. Also fills the map "failure_marks", which records when each unknown connection was first
      * seen, with dummy entries of the given age.
      */
-    private static void joinCluster(Story story, int ageSeconds) {
+    private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
             settings.writeReplicates(true);
         }
