@@ -177,7 +177,7 @@ public final class ImagePlanner {
         ReplyPaths replies = ReplyPaths.of(state, previous, ids, targets.changed());
         Map<String, Image.Hook> hooks = Hooks.wanted(state, replies, installed.image());
         Retirements retirements = previous.retirements().next(state, ids.proxies(), hooks, installed, now);
-        hooks.putAll(retirements.hooks(state));
+        hooks.putAll(retirements.hooks(state, installed.image()));
         Parameters parameters = parameters(ListenerPorts.ranges(ids.listenerPorts()), retirements);
         Image base = previous.isRecovered() ? Image.empty(parameters) : previous.image();
         Set<Integer> changedTargets = new LinkedHashSet<>(targets.changed());

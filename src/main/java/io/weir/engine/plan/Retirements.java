@@ -109,16 +109,19 @@ public record Retirements(
                 .map(Map.Entry::getKey);
     }
 
-    /** Returns the BPF hook of each retiring interface, by interface name. */
-    Map<String, Hook> hooks(State state) {
+    /**
+     * Returns the BPF hook of each retiring interface, by interface name. Such an interface is never switched to an
+     * explicit XDP mode. If its driver refused that mode, a configuration that does not even name it would fail.
+     */
+    Map<String, Hook> hooks(State state, Image installed) {
+        XdpMode configured = state.desired().orElseThrow().settings().xdpMode();
+        boolean canBeRefused = configured != XdpMode.AUTO && configured != XdpMode.TC;
         Map<String, Hook> hooks = new HashMap<>();
-        state.links().orElse(Map.of()).forEach((name, link) -> {
-            if (since.containsKey(link.index())) {
+        installed.hooks().forEach((name, hook) -> {
+            if (since.containsKey(hook.interfaceIndex())) {
                 // The loopback interface does not support native XDP, so it uses TC mode.
-                XdpMode mode = name.equals(Hooks.LOOPBACK)
-                        ? XdpMode.TC
-                        : state.desired().orElseThrow().settings().xdpMode();
-                hooks.put(name, new Hook(link.index(), mode));
+                XdpMode mode = name.equals(Hooks.LOOPBACK) ? XdpMode.TC : canBeRefused ? hook.mode() : configured;
+                hooks.put(name, new Hook(hook.interfaceIndex(), mode));
             }
         });
         return hooks;

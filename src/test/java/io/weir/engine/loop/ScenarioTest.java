@@ -248,6 +248,7 @@ class ScenarioTest {
             for (String word : text.split(" ")) {
                 settings = switch (word) {
                     case "tc" -> settings.withXdpMode(Settings.XdpMode.TC);
+                    case "native" -> settings.withXdpMode(Settings.XdpMode.NATIVE);
                     case "stats" -> settings.withStatsEnabled(true);
                     case "breakers" -> settings.withControl(breakers(settings.control()));
                     case "least-connections" -> settings.withControl(Rig.leastConnections(settings.control()));
