@@ -28,10 +28,18 @@ union slot_word {
 	__u64 word;
 };
 
+/* Continues a range of ports at FIRST_PORT after 65535. Avoids a division, which costs about 12 ns. */
+static __always_inline __u32 wrap_port(__u32 number)
+{
+	return number - (number >> 16) * PORTS;
+}
+
 /* Whether a port, in host order, is in the range that is reserved for source NAT. */
 static __always_inline bool is_source_port(__u32 port, const struct settings *settings)
 {
-	return port - FIRST_PORT < PORTS && (port + PORTS - settings->ports_first) % PORTS < settings->ports_count;
+	__u32 offset = port - settings->ports_first;
+
+	return port - FIRST_PORT < PORTS && offset + (offset >> 31) * PORTS < settings->ports_count;
 }
 
 static __always_inline struct port_key port_key_of_reply(__u8 family, const struct flow_key *key)

@@ -140,10 +140,11 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
  */
 static __always_inline __u32 random_source_port(const struct settings *settings)
 {
-	__u32 drawn = settings->ports_first + bpf_get_prandom_u32() % settings->ports_count;
-	__u32 port = FIRST_PORT + (drawn - FIRST_PORT) % PORTS, shares = settings->port_shares;
+	__u32 port = settings->ports_first + (bpf_get_prandom_u32() * (__u64)settings->ports_count >> 32);
+	__u32 shares = settings->port_shares;
 
-	if (shares)
+	port = wrap_port(port);
+	if (shares > 1)
 		port += settings->port_share - port % shares;
 	return is_source_port(port, settings) ? port : 0;
 }
