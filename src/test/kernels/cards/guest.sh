@@ -198,7 +198,7 @@ rest() {
 
 # Selects the forwarding method to benchmark. Packets that are still in flight from the previous method must not reach conntrack. Conntrack
 # would track them without NAT, and would then not translate packets from the same ports for half a minute.
-forward_with() { # native, tc, nftables, routing, or for direct server return dsr or ipvs
+forward_with() { # native, tc, nftables, ipvs-nat, routing, or for direct server return dsr or ipvs
     ipvsadm --clear
     sysctl -qw net.ipv4.conf.all.accept_local=1 # DSR replies have the VIP as their source, and pass through this host
     case $1 in
@@ -208,6 +208,10 @@ forward_with() { # native, tc, nftables, routing, or for direct server return ds
         ipvs)
             ipvsadm --add-service --udp-service 192.0.2.80:8080 --scheduler rr
             ipvsadm --add-server --udp-service 192.0.2.80:8080 --real-server 10.0.0.2:8080 --gatewaying
+            rest ;;
+        ipvs-nat)
+            ipvsadm --add-service --udp-service 192.0.2.80:80 --scheduler rr
+            ipvsadm --add-server --udp-service 192.0.2.80:80 --real-server 10.0.0.2:8080 --masquerading
             rest ;;
         nftables)
             nft 'add table ip lab; add chain ip lab nat { type nat hook prerouting priority dstnat; }

@@ -13,7 +13,7 @@ measure_rates() {
     # Drop the flood's packets, recognized by their length, before they reach the server. The load balancer has already counted them.
     on backends nft "add table ip lab; add chain ip lab in { type filter hook prerouting priority -300; udp length $((8 + FLOOD_BYTES)) drop; }"
     for ((round = 0; round < ROUNDS; round++)); do
-        for contender in native tc nftables routing dsr ipvs; do
+        for contender in native tc nftables ipvs-nat routing dsr ipvs; do
             measure_rate "$contender" "$port" >&"$ROWS"
             port=$((port + FLOWS)) # a reused port would match the guest's conntrack entries from the previous round
         done

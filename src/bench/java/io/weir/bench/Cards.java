@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 
 /**
  * Measures forwarding with a real NIC driver in an emulated machine. Weir's native XDP and TC modes are compared with
- * nftables and plain routing. Weir's direct server return is compared with IPVS.
+ * nftables, IPVS and plain routing. Direct server return is compared with IPVS's direct routing.
  */
 final class Cards implements Part {
 
