@@ -103,13 +103,13 @@ public final class ProxyKeys {
                 .orElse(List.of());
         options.maybe(
                 "hello-timeout-ms",
-                "how long SNI routing waits for the TLS ClientHello. `:when-no-name :reject` raises the default to 30000",
+                "how long SNI routing waits for the TLS ClientHello. The default is 30000 if you set `:when-no-name :reject`",
                 HELLO_TIMEOUT,
                 "3000",
                 ProxyOption.HELLO_TIMEOUT);
         options.optional(
                 "when-no-name",
-                "what to do without a readable ClientHello: skip the SNI routes, or reset the connection",
+                "if the TLS ClientHello is unreadable, `:default` skips the SNI routes, and `:reject` resets the connection",
                 Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(

@@ -89,7 +89,7 @@ public final class SettingsKeys {
                                 all -> Optional.of(all.commands()).filter(some -> !some.isEmpty()))
                         .orElse(Map.of()))
                 .withAddressHook(
-                        keys.key("address-hook", "program that moves the VIPs in a cloud, by its name in `:commands`")
+                        keys.key("address-hook", "name of the entry in `:commands` that moves the VIPs in a cloud")
                                 .maybe(CommonKinds.NAME, "none", Settings::addressHook))
                 .withRevisions(atStart.key("revisions", "keep a versioned configuration that all nodes share")
                         .optional(Kind.flag(), Settings::revisions)));
@@ -143,7 +143,7 @@ public final class SettingsKeys {
 
     private static HealthChecks health(Keys<HealthChecks> keys) {
         return new HealthChecks(
-                keys.key("health-check-enabled", "also check the targets of proxies that have no `:health-check`")
+                keys.key("health-check-enabled", "give a default health check to every proxy that has no `:health-check`")
                         .optional(Kind.flag(), HealthChecks::enabled),
                 keys.key("health-check-defaults", "default HEALTH-CHECK")
                         .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),
