@@ -2,9 +2,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cli.doctor.BackendChecks;
 import io.weir.cli.doctor.PeerChecks;
-import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
 import io.weir.model.Desired;
 import io.weir.node.host.Finding;
@@ -14,7 +12,6 @@ import io.weir.policy.VipRole;
 import io.weir.testing.LabTest;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -99,44 +96,6 @@ class DoctorLabTest {
                             "-2 is down",
                             "drops VRRP adverts",
                             "drops connections from peers");
-        }
-    }
-
-    @Test
-    void weir_doctor_finds_a_backend_that_blocks_only_the_full_nat_source_address() {
-        try (Lab lab = new Lab()) {
-            Host lb = lab.host("lb");
-            Host web = lab.host("web");
-            lab.link(lb, "eth0", web, "eth0");
-            lb.address("eth0", "10.0.0.251/24");
-            lb.address("eth0", "10.0.0.254/32");
-            lb.address("eth0", "10.0.0.80/32");
-            web.address("eth0", "10.0.0.1/24");
-            lab.closes(Backend.start(web, "web", 80));
-            Weir weir = new Weir(lb, "lb");
-            String configuration = """
-                    {:proxies [{:name "web" :mode :full-nat :source-addresses ["10.0.0.254"]
-                                :listen {:address "10.0.0.80" :port 80} :default-target "10.0.0.1:80"}]
-                     :settings {:pin-path "%s" :max-connections 1000}}
-                    """.formatted(weir.pins());
-            weir.begin(configuration).await(line -> line.contains(" ready: "));
-            Desired desired = ConfigFile.parse(configuration, "weir.edn");
-            Supplier<List<Finding>> findings = () -> lb.in(() -> new BackendChecks(desired, new SetupHost()).answers());
-            Finding reachable = Finding.good("the backend 10.0.0.1:80 of web accepts connections");
-            assertThat(findings.get()).containsExactly(reachable);
-
-            web.run("""
-                    nft 'add table inet f; add chain inet f in { type filter hook input priority 0; }'
-                    nft 'add rule inet f in ip saddr 10.0.0.254 drop'
-                    """);
-            assertThat(findings.get()).singleElement().satisfies(finding -> {
-                assertThat(finding.level()).isEqualTo(Finding.Level.WARNING);
-                assertThat(finding.text()).contains("not from the source address 10.0.0.254");
-            });
-
-            // A VRRP backup lacks the source address, and must not raise a false alarm.
-            lb.run("ip address del 10.0.0.254/32 dev eth0");
-            assertThat(findings.get()).containsExactly(reachable);
         }
     }
 

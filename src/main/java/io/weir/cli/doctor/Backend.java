@@ -10,6 +10,7 @@ import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.Settings;
 import io.weir.model.Target;
 import io.weir.node.host.Finding;
 import java.util.Comparator;
@@ -18,16 +19,18 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A target, with the address and port to which {@code weir doctor} connects. */
-record Backend(Endpoint endpoint, Proxy proxy) {
+/**
+ * A target of a proxy.
+ *
+ * @param endpoint the address and port to which {@code weir doctor} connects from this host's own address
+ * @param forClients the address and port that get the clients' connections. This differs from {@code endpoint} only for
+ *     a target without a port, whose health check has a separate port.
+ */
+record Backend(Endpoint endpoint, Endpoint forClients, Proxy proxy) {
 
     /** Returns the targets that are configured by IP address, without duplicates. */
     static List<Backend> of(Desired desired) {
-        return desired.proxies().stream()
-                .flatMap(proxy -> proxy.targets()
-                        .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
-                                ? Stream.of(new Backend(fixed.endpoint().orPort(checkedPort(target, proxy)), proxy))
-                                : Stream.<Backend>of()))
+        return ofEachProxy(desired)
                 .collect(Collectors.toMap(
                         Backend::endpoint, backend -> backend, (first, again) -> first.hasTcp() ? first : again))
                 .values()
@@ -36,11 +39,19 @@ record Backend(Endpoint endpoint, Proxy proxy) {
                 .toList();
     }
 
-    /** The port to test for a target that has no port of its own. */
-    private static int checkedPort(Target target, Proxy proxy) {
-        return target.healthCheck()
-                .flatMap(HealthCheck::port)
-                .orElse(proxy.listen().port());
+    /** Returns the targets that are configured by IP address. A shared target occurs once for each use. */
+    static Stream<Backend> ofEachProxy(Desired desired) {
+        return desired.proxies().stream()
+                .flatMap(proxy -> proxy.targets().flatMap(target -> of(target, proxy, desired.settings())));
+    }
+
+    private static Stream<Backend> of(Target target, Proxy proxy, Settings settings) {
+        if (!(target.destination() instanceof Destination.Fixed(Endpoint endpoint))) {
+            return Stream.of();
+        }
+        HealthCheck check = target.healthCheck().orElse(proxy.healthDefaults(settings));
+        int port = proxy.listen().port();
+        return Stream.of(new Backend(endpoint.orPort(check.port().orElse(port)), endpoint.orPort(port), proxy));
     }
 
     boolean hasTcp() {

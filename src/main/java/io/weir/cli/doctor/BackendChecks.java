@@ -13,7 +13,6 @@ import io.weir.model.Mode;
 import io.weir.model.ProxyOption;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Reachability;
-import io.weir.node.host.SourceUses;
 import java.io.UncheckedIOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -46,11 +45,13 @@ public final class BackendChecks {
 
     private final Desired desired;
     private final Network network;
+    private final SourceAddressChecks sources;
     private final Set<Backend> reached = new ConcurrentSkipListSet<>(Comparator.comparing(Backend::endpoint));
 
     public BackendChecks(Desired desired, Network network) {
         this.desired = desired;
         this.network = network;
+        this.sources = new SourceAddressChecks(desired);
     }
 
     public List<Finding> answers() {
@@ -94,30 +95,8 @@ public final class BackendChecks {
                             backend + " does not answer (" + refusal.get() + "): start it, or check its firewall")));
         }
         reached.add(backend);
-        return connects
-                ? blockedSource(backend).or(() -> Optional.of(good(backend + " accepts connections")))
-                : Optional.empty();
-    }
-
-    /**
-     * Connects to a backend from the source NAT addresses, as clients do. Health checks come from the host's own
-     * address, so they pass even if the backend's firewall blocks all clients. A failure is only a warning, because
-     * the probe can also fail while clients work: a listener's port range can capture the reply, for example.
-     */
-    private Optional<Finding> blockedSource(Backend backend) {
-        if (backend.proxy().option(ProxyOption.MODE) != Mode.FULL_NAT) {
-            return Optional.empty();
-        }
-        for (IpAddress source : SourceUses.heldAddresses(backend.proxy(), desired.settings(), backend.endpoint())) {
-            Optional<String> refusal = Reachability.of(backend.endpoint(), Optional.of(source));
-            if (refusal.isPresent()) {
-                return Optional.of(warning(backend
-                        + " accepts connections from this host, but not from the source address "
-                        + source + " (" + refusal.get() + "): check that the backend's firewall allows " + source
-                        + ", and that the network routes that address to this host"));
-            }
-        }
-        return Optional.empty();
+        return sources.examine(backend.endpoint())
+                .or(() -> Optional.of(good(backend + " accepts connections")).filter(_ -> connects));
     }
 
     /**

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.cloud;
 
+import io.weir.linux.files.LineFile;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.node.cloud.HookSchedule.Call;
+import io.weir.node.host.RuntimeFile;
 import io.weir.probe.ProcessReaper;
 import io.weir.probe.Program;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,7 @@ public final class AddressHook {
 
     private final Supplier<Optional<Desired>> configuration;
     private final MasterAddresses owned;
+    private final LineFile routed;
     private Optional<Job> current = Optional.empty();
     private HookSchedule schedule = new HookSchedule(now());
     private volatile Optional<String> failure = Optional.empty();
@@ -45,9 +49,10 @@ public final class AddressHook {
     }
 
     /** @param configuration supplies the active configuration; empty while this node must not take addresses */
-    public AddressHook(Supplier<Optional<Desired>> configuration, MasterAddresses owned) {
+    public AddressHook(Supplier<Optional<Desired>> configuration, MasterAddresses owned, Path pinPath) {
         this.configuration = configuration;
         this.owned = owned;
+        this.routed = RuntimeFile.ROUTED.of(pinPath);
     }
 
     /** Returns an error message while the hook is failing, and empty otherwise. */
@@ -62,6 +67,7 @@ public final class AddressHook {
             current = wanted;
             schedule = new HookSchedule(now());
             failure = Optional.empty();
+            recordRouted(List.of());
         }
         Optional<Call> call = schedule.due(now());
         if (wanted.isEmpty() || call.isEmpty()) {
@@ -72,12 +78,18 @@ public final class AddressHook {
         if (call.get() == Call.TAKE) {
             LOG.info("address hook {}: take {}", job.name(), job.addressesText());
         }
-        schedule.ended(run(job, call.get()), now());
+        Optional<String> error = run(job, call.get());
+        schedule.ended(error, now());
+        recordRouted(call.get() == Call.STATUS && error.isEmpty() ? job.addresses() : List.of());
         // The message omits the command's arguments, because they may be secret.
         failure = schedule.failure()
                 .map(why -> "the address hook " + job.name() + " cannot confirm that the network routes "
                         + job.addressesText() + " to this host: " + why
                         + "; check the hook's credentials and permissions, and that the provider's API is reachable");
+    }
+
+    private void recordRouted(List<String> addresses) {
+        routed.update(addresses, "'weir doctor' does not know which source addresses to test");
     }
 
     private Optional<Job> wanted() {

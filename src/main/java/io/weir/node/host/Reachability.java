@@ -1,7 +1,6 @@
 package io.weir.node.host;
 
 import io.weir.model.Endpoint;
-import io.weir.model.IpAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -19,31 +18,22 @@ public final class Reachability {
 
     /** Returns the reason why the connection failed; empty if it succeeded. */
     public static Optional<String> of(Endpoint target) {
-        return of(target, Optional.empty());
+        return of(target, new Socket());
     }
 
-    /** @param source the local address to connect from; if empty, the kernel chooses the address */
-    public static Optional<String> of(Endpoint target, Optional<IpAddress> source) {
-        try {
-            // Include the zone, without which a link-local address is unreachable.
-            return connect(new InetSocketAddress(InetAddress.getByName(target.scopedAddress()), target.port()), source);
-        } catch (UnknownHostException noInterface) {
-            return Optional.of("there is no interface " + target.zone().orElse("for it"));
-        }
-    }
-
-    private static Optional<String> connect(InetSocketAddress to, Optional<IpAddress> source) {
-        try (Socket socket = new Socket()) {
+    /** @param socket an unconnected socket, which may be bound to a local address; this method closes it */
+    public static Optional<String> of(Endpoint target, Socket socket) {
+        try (socket) {
             // Send an RST instead of the final handshake ACK, because MySQL counts connections without a login as
             // errors.
             socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
             socket.setSoLinger(true, 0);
-            if (source.isPresent()) {
-                socket.bind(new InetSocketAddress(
-                        InetAddress.getByAddress(source.get().bytes()), 0));
-            }
-            socket.connect(to, TIMEOUT_MS);
+            // Include the zone, without which a link-local address is unreachable.
+            InetAddress address = InetAddress.getByName(target.scopedAddress());
+            socket.connect(new InetSocketAddress(address, target.port()), TIMEOUT_MS);
             return Optional.empty();
+        } catch (UnknownHostException noInterface) {
+            return Optional.of("there is no interface " + target.zone().orElse("for it"));
         } catch (IOException e) {
             return Optional.of(Optional.ofNullable(e.getMessage()).orElse(e.toString()));
         }

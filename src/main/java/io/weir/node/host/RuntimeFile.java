@@ -23,6 +23,8 @@ public enum RuntimeFile {
     ROLES("vips-%1$d", OwnFiles.FOR_ALL, 1),
     /** The VIPs that the node has seen on this host. */
     HELD_VIPS("held-%1$d", OwnFiles.FOR_ALL, 4),
+    /** The addresses that the network routes to this host, according to the last call of the address hook. */
+    ROUTED("routed-%1$08x", OwnFiles.FOR_ALL, 4),
     /** The configuration's problems, one per line. {@code weir doctor} reads them here instead of from the API. */
     CONFIG_PROBLEMS("config-%1$d", OwnFiles.FOR_GROUP, 1),
     /** The health and recovery state of the targets. */
@@ -59,7 +61,7 @@ public enum RuntimeFile {
 
     /** Removes the files that describe a data path, after it has been detached. */
     public static void removeAfterDetach(Path pinPath) {
-        Stream.of(READY, VIPS, CONFIG_PROBLEMS, HEALTH, RUNNING_REVISION, HELD_VIPS)
+        Stream.of(READY, VIPS, CONFIG_PROBLEMS, HEALTH, RUNNING_REVISION, HELD_VIPS, ROUTED)
                 .forEach(file -> file.of(pinPath).remove());
     }
 }

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.doctor;
+
+import static io.weir.node.host.Finding.warning;
+
+import io.weir.linux.net.RoutingTable;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.node.host.Finding;
+import io.weir.node.host.Reachability;
+import io.weir.node.host.RuntimeFile;
+import io.weir.node.host.SourceUses;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Connects to backends from the source addresses of full NAT, as clients do. Health checks come from the host's own
+ * address, so they pass even if a backend's firewall blocks all clients.
+ */
+final class SourceAddressChecks {
+
+    /** How often to ask the kernel for a local port, until it offers a port that no listener has. */
+    private static final int PORT_ATTEMPTS = 32;
+
+    private final Desired desired;
+    private final List<Backend> backends;
+
+    SourceAddressChecks(Desired desired) {
+        this.desired = desired;
+        this.backends = Backend.ofEachProxy(desired)
+                .filter(backend -> backend.hasTcp() && backend.proxy().option(ProxyOption.MODE) == Mode.FULL_NAT)
+                .toList();
+    }
+
+    /** Tests the source addresses of all proxies that use this backend, and reports the first blocked address. */
+    Optional<Finding> examine(Endpoint endpoint) {
+        Set<List<Object>> tested = new HashSet<>();
+        for (Backend backend : backends) {
+            if (!backend.endpoint().equals(endpoint)) {
+                continue;
+            }
+            Endpoint target = backend.forClients();
+            for (IpAddress source : SourceUses.heldAddresses(backend.proxy(), desired.settings(), target)) {
+                Optional<String> refusal = tested.add(List.of(source, target)) && receivesReplies(source)
+                        ? refusal(source, target)
+                        : Optional.empty();
+                // If this host's own address fails too, then the port is closed, and the source address is no cause.
+                if (refusal.isPresent() && Reachability.of(target).isEmpty()) {
+                    return Optional.of(warning(new Backend(target, target, backend.proxy())
+                            + " accepts connections from this host, but not from the source address " + source + " ("
+                            + refusal.get() + "): check that the backend's firewall allows " + source
+                            + ", and that the network routes that address to this host"));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Whether replies to this address can arrive. They cannot before the address hook has moved the address, or while
+     * an IPv6 address is tentative: the kernel adds its local route only after duplicate address detection.
+     */
+    private boolean receivesReplies(IpAddress source) {
+        try (RoutingTable routes = new RoutingTable()) {
+            return routes.isOwn(source.bytes())
+                    && (desired.settings().addressHook().isEmpty()
+                            || RuntimeFile.ROUTED
+                                    .of(desired.settings().pinPath())
+                                    .lines()
+                                    .contains(source.toString()));
+        }
+    }
+
+    /** Returns why the connection failed. Empty if it succeeded, or if no local port was usable for the test. */
+    private Optional<String> refusal(IpAddress source, Endpoint target) {
+        for (int attempt = 0; attempt < PORT_ATTEMPTS; attempt++) {
+            try (Socket socket = new Socket()) {
+                socket.bind(new InetSocketAddress(InetAddress.getByAddress(source.bytes()), 0));
+                if (!hasListener(source, socket.getLocalPort())) {
+                    return Reachability.of(target, socket);
+                }
+            } catch (IOException unbound) { // for example, the address has just moved to the peer
+                break;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Whether the data path would take a reply to this address and port for a client's packet. */
+    private boolean hasListener(IpAddress address, int port) {
+        return desired.proxies().stream()
+                .map(Proxy::listen)
+                .filter(listen -> listen.protocols().contains(Protocol.TCP))
+                .filter(listen ->
+                        listen.address().isEmpty() || listen.addresses().contains(address))
+                .anyMatch(listen -> listen.ports().stream().anyMatch(range -> range.contains(port)));
+    }
+}

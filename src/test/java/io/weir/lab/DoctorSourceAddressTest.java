@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.doctor.BackendChecks;
+import io.weir.cli.setup.SetupHost;
+import io.weir.config.ConfigFile;
+import io.weir.model.Desired;
+import io.weir.node.host.Finding;
+import io.weir.testing.LabTest;
+import java.nio.file.Files;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** Tests how {@code weir doctor} connects to backends from the source addresses of full NAT. */
+@LabTest
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class DoctorSourceAddressTest {
+
+    private static final String SOURCE = "10.0.0.254";
+    private static final String BLOCKED = "not from the source address " + SOURCE;
+
+    private final Lab lab = new Lab();
+    private Host lb;
+    private Host web;
+    private Weir weir;
+    private Desired desired;
+
+    @BeforeAll
+    void start() {
+        lb = lab.host("lb");
+        web = lab.host("web");
+        lab.link(lb, "eth0", web, "eth0");
+        for (String address : List.of("10.0.0.251/24", "10.0.0.80/32", SOURCE + "/32", "2001:db8::251/64")) {
+            lb.address("eth0", address);
+        }
+        web.address("eth0", "10.0.0.1/24");
+        web.address("eth0", "2001:db8::1/64");
+        lab.closes(Backend.start(web, "web", 80));
+        lab.closes(Backend.start(web, "health", 8080));
+        web.run("nft 'add table inet f; add chain inet f in { type filter hook input priority 0; }'");
+        weir = new Weir(lb, "lb");
+    }
+
+    @AfterAll
+    void close() {
+        lab.close();
+    }
+
+    @BeforeEach
+    void openFirewall() {
+        web.run("nft flush chain inet f in");
+    }
+
+    @Test
+    void a_backend_that_blocks_only_the_source_address_is_reported() {
+        run(proxy("web", ":port 80", SOURCE), "");
+        assertThat(findings()).containsExactly(Finding.good("the backend 10.0.0.1:80 of web accepts connections"));
+        reject("ip saddr " + SOURCE);
+        assertThat(findings()).singleElement().satisfies(finding -> {
+            assertThat(finding.level()).isEqualTo(Finding.Level.WARNING);
+            assertThat(finding.text()).contains(BLOCKED);
+        });
+    }
+
+    @Test
+    void a_source_address_that_this_host_lacks_is_not_tested() {
+        reject("ip saddr 10.0.0.253");
+        run(proxy("web", ":port 80", "10.0.0.253"), "");
+        assertThat(alarms()).isEmpty();
+    }
+
+    @Test
+    void the_source_address_of_every_proxy_that_shares_a_backend_is_tested() {
+        reject("ip saddr " + SOURCE);
+        run(proxy("first", ":port 81", "10.0.0.80") + proxy("second", ":port 82", SOURCE), "");
+        assertThat(alarms()).singleElement().asString().contains("10.0.0.1:80 of second", BLOCKED);
+    }
+
+    @Test
+    void the_port_of_the_clients_is_tested_instead_of_the_port_of_the_health_check() {
+        String proxy = """
+                {:name "web" :mode :full-nat :source-addresses ["%s"] :listen {:address "10.0.0.80" :ports %s}
+                 :default-target {:ip "10.0.0.1"} :health-check {:port 8080}}
+                """;
+        reject("ip saddr " + SOURCE + " tcp dport 8080");
+        run(proxy.formatted(SOURCE, "[80 443]"), "");
+        assertThat(alarms()).isEmpty();
+
+        reject("ip saddr " + SOURCE + " tcp dport 80");
+        assertThat(alarms()).singleElement().asString().contains("10.0.0.1:80 of web", BLOCKED);
+
+        // Passive FTP, for example, listens on a port of its range only on demand.
+        run(proxy.formatted(SOURCE, "[\"10000-10100\"]"), "");
+        assertThat(alarms()).isEmpty();
+    }
+
+    @Test
+    void a_port_range_on_the_source_address_causes_no_false_alarm() {
+        run(proxy("web", ":port \"30000-65535\"", "10.0.0.80"), "");
+        assertThat(alarms()).isEmpty();
+    }
+
+    @Test
+    void a_source_address_with_a_port_range_is_tested_from_a_port_outside_the_range() {
+        reject("ip saddr 10.0.0.80");
+        run(proxy("web", ":port \"32768-46000\"", "10.0.0.80"), "");
+        assertThat(alarms()).singleElement().asString().contains("not from the source address 10.0.0.80");
+    }
+
+    @Test
+    void a_tentative_ipv6_source_address_is_not_tested() {
+        lb.run("""
+                sysctl -qw net.ipv6.conf.eth0.accept_dad=1 net.ipv6.conf.eth0.dad_transmits=200
+                ip address add 2001:db8::254/128 dev eth0
+                """);
+        assertThat(lb.run("ip address show tentative")).contains("2001:db8::254");
+        run("""
+                {:name "web" :mode :full-nat :source-addresses ["2001:db8::254"]
+                 :listen {:address "2001:db8::251" :port 80} :default-target "[2001:db8::1]:80"}
+                """, "");
+        assertThat(alarms()).isEmpty();
+
+        lb.run("sysctl -qw net.ipv6.ip_nonlocal_bind=1");
+        assertThat(alarms()).isEmpty();
+    }
+
+    @Test
+    void a_source_address_is_tested_only_after_the_address_hook_has_moved_it() {
+        reject("ip saddr " + SOURCE);
+        lab.write("hook", "touch $0.called; test -e $0.moved");
+        run(
+                proxy("web", ":port 80", SOURCE),
+                ":commands {\"cloud\" [\"/bin/sh\" \"%s\"]} :address-hook \"cloud\"".formatted(lab.file("hook")));
+        Await.until("the hook is called", () -> Files.exists(lab.file("hook.called")));
+        assertThat(alarms()).isEmpty();
+
+        lab.write("hook.moved", "");
+        Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
+    }
+
+    private static String proxy(String name, String ports, String source) {
+        return """
+                {:name "%s" :mode :full-nat :source-addresses ["%s"]
+                 :listen {:address "10.0.0.80" %s} :default-target "10.0.0.1:80"}
+                """.formatted(name, source, ports);
+    }
+
+    private String configuration(String proxies, String settings) {
+        return "{:proxies [%s] :settings {:pin-path \"%s\" :max-connections 1000 %s}}"
+                .formatted(proxies, weir.pins(), settings);
+    }
+
+    private void run(String proxies, String settings) {
+        String configuration = configuration(proxies, settings);
+        weir.runOrReconfigure(configuration);
+        desired = ConfigFile.parse(configuration, "weir.edn");
+    }
+
+    private void reject(String match) {
+        web.run("nft add rule inet f in " + match + " meta l4proto tcp reject with tcp reset");
+    }
+
+    private List<Finding> findings() {
+        return lb.in(() -> new BackendChecks(desired, new SetupHost()).answers());
+    }
+
+    private List<String> alarms() {
+        return findings().stream()
+                .filter(finding -> finding.level() != Finding.Level.GOOD)
+                .map(Finding::text)
+                .toList();
+    }
+}
