@@ -132,7 +132,7 @@ copy_support_files() {
 # so the caller must set the timestamps first. Unlike in the source tree, classes are not linked ahead of time, because that is not
 # reproducible.
 archive_classes() {
-    local path copy status=0 runtime=$1/$HOME_OF_PACKAGE/runtime
+    local path copy runtime=$1/$HOME_OF_PACKAGE/runtime
     if [[ -n $EMULATED ]]; then
         emulate_tool "$runtime" java "$1.emulated"
         runtime=$1.emulated
@@ -141,11 +141,12 @@ archive_classes() {
     # Java keeps open jars in a HashMap, hashed by inode number. If many inode numbers collide, the map runs additional code, which
     # changes the archive. tmpfs numbers its files consecutively, so copies there never collide.
     copy=$(mktemp -d /dev/shm/weir-jars.XXXXXX) || die "package: cannot create a directory in /dev/shm: mount a tmpfs there"
-    # The archive records the jar paths as given here, so they must be relative.
-    (cd "$1" && cp -a --parents "$JARS_OF_PACKAGE" "$copy" && cd "$copy" &&
-        dump_archive "$runtime" "${path//"$1/"/}" "$ROOT/$ARCHIVED_CLASSES" "$1/$HOME_OF_PACKAGE/weir.jsa") || status=$?
-    rm -rf "$copy"
-    ((status == 0)) || die "Java could not archive its classes: see $TARGET/archive.log"
+    (
+        trap 'rm -rf "$copy"' EXIT # also after Ctrl-C
+        # The archive records the jar paths as given here, so they must be relative.
+        cd "$1" && cp -a --parents "$JARS_OF_PACKAGE" "$copy" && cd "$copy" &&
+            dump_archive "$runtime" "${path//"$1/"/}" "$ROOT/$ARCHIVED_CLASSES" "$1/$HOME_OF_PACKAGE/weir.jsa"
+    ) || die "Java could not archive its classes: see $TARGET/archive.log"
 }
 
 # The training also runs without --train, to prove that the trimmed runtime has everything the program needs.
