@@ -48,6 +48,6 @@ unpack_debian_files() {
     mkdir -p "$1"/usr/{bin,sbin,lib,lib64}
     ln -sf usr/{bin,sbin,lib,lib64} "$1"
     for file in "${@:2}"; do
-        dpkg-deb --fsys-tarfile "$file" | tar -x --keep-directory-symlink -C "$1"
+        dpkg-deb --fsys-tarfile "$file" | tar -x --keep-directory-symlink -C "$1" || return
     done
 }

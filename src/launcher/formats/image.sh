@@ -55,7 +55,7 @@ update_image_base() {
     rm -f "$base"/archives/*.deb
     wanted=$(image_apt "$@" --print-uris install "${IMAGE_PACKAGES[@]}" | cut -d ' ' -f 2 | sort) ||
         die "apt does not offer the image's packages for $2: see its errors above"
-    wanted+=$'\n'$(declare -f unpack_image_base reproducible_tar)
+    wanted+=$'\n'$(declare -f unpack_image_base unpack_debian_files reproducible_tar)
     [[ ! -e $base/contents || $(<"$base/contents") != "$wanted" ]] || return 0
 
     say "building the image's base for $2"
@@ -78,11 +78,9 @@ image_apt() {
 unpack_image_base() {
     local rootfs=$1 package name
     shift
-    mkdir -p "$rootfs"/usr/{bin,sbin,lib,lib64} "$rootfs/var/lib/dpkg/status.d"
-    ln -s usr/{bin,sbin,lib,lib64} "$rootfs" # packages install into both /bin and /usr/bin, and so on
+    TAR_OPTIONS='--preserve-permissions --no-same-owner' unpack_debian_files "$rootfs" "$@" || return
+    mkdir -p "$rootfs/var/lib/dpkg/status.d"
     for package; do
-        dpkg-deb --fsys-tarfile "$package" |
-            tar --extract --preserve-permissions --no-same-owner --keep-directory-symlink --directory="$rootfs" || return
         name=${package##*/}
         dpkg-deb --field "$package" >"$rootfs/var/lib/dpkg/status.d/${name%%_*}" # vulnerability scanners read the versions here
     done
