@@ -84,14 +84,20 @@ public final class Program {
         boolean hasEnded = false;
         try {
             process.getOutputStream().close();
-            CompletableFuture<String> output = new CompletableFuture<>();
+            StringBuffer line = new StringBuffer();
+            CompletableFuture<Boolean> hasLine = new CompletableFuture<>();
             // Use a platform thread, because reading a pipe would block a virtual thread's carrier thread.
-            Thread.ofPlatform().name("weir-command").daemon().start(() -> read(process.getInputStream(), output));
+            Thread.ofPlatform()
+                    .name("weir-command")
+                    .daemon()
+                    .start(() -> read(process.getInputStream(), line, hasLine));
             hasEnded = awaitEnd(process, timeout, isCancelled);
+            // The line can stay unfinished, because a hanging program or its child keeps the pipe open.
+            hasLine.completeOnTimeout(false, OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
             return new Outcome(
                     hasEnded ? OptionalInt.of(process.exitValue()) : OptionalInt.empty(),
-                    output.completeOnTimeout("", OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
-                            .join());
+                    SendExpect.printable(line, MAX_OUTPUT));
         } finally {
             process.destroyForcibly();
             reaper.ended(process.pid(), hasEnded);
@@ -112,19 +118,20 @@ public final class Program {
         return false;
     }
 
-    /** Captures the first line and discards the rest, so that the program never blocks on a full pipe. */
-    private static void read(InputStream in, CompletableFuture<String> first) {
+    /** Captures the first non-blank line and discards the rest, so that the program never blocks on a full pipe. */
+    private static void read(InputStream in, StringBuffer line, CompletableFuture<Boolean> hasLine) {
         try (in) {
-            StringBuilder line = new StringBuilder();
             for (int next = in.read();
                     next >= 0 && line.length() <= MAX_OUTPUT && (next != '\n' || line.isEmpty());
                     next = in.read()) {
-                line.append((char) next);
+                if (!line.isEmpty() || !Character.isWhitespace(next)) {
+                    line.append((char) next);
+                }
             }
-            first.complete(SendExpect.printable(line, MAX_OUTPUT));
+            hasLine.complete(true);
             in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException killed) {
-            first.complete("");
+            hasLine.complete(false);
         }
     }
 }

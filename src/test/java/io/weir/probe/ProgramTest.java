@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ProgramTest {
+
+    @TempDir
+    Path directory;
+
+    /** Runs a script, and kills it once it has created the file {@code stop}. */
+    private String run(String script) throws Exception {
+        try (ProcessReaper reaper = new ProcessReaper()) {
+            List<String> words = List.of("/bin/bash", "-c", "cd " + directory + "; " + script);
+            return Program.run(
+                            words,
+                            Map.of(),
+                            Duration.ofMinutes(1),
+                            reaper,
+                            () -> Files.exists(directory.resolve("stop")))
+                    .text();
+        }
+    }
+
+    @Test
+    void blank_lines_before_the_error_message_are_skipped_and_megabytes_after_it_are_discarded() throws Exception {
+        assertThat(run("printf '\\n\\r\\n  denied\\nsecond\\n'; head -c 5000000 /dev/zero; exit 3"))
+                .isEqualTo("exit code 3: denied");
+    }
+
+    @Test
+    void an_unfinished_line_is_reported_if_the_program_hangs() throws Exception {
+        String awaitRead = "while read -t 0 </proc/$$/fd/1; do sleep 0.01; done";
+        assertThat(run("printf connecting; " + awaitRead + "; touch stop; sleep 60"))
+                .isEqualTo("it did not end in time: connecting");
+    }
+}
