@@ -78,9 +78,8 @@ public final class AddressHook {
         if (call.get() == Call.TAKE) {
             LOG.info("address hook {}: take {}", job.name(), job.addressesText());
         }
-        Optional<String> error = run(job, call.get());
-        schedule.ended(error, now());
-        recordRouted(call.get() == Call.STATUS && error.isEmpty() ? job.addresses() : List.of());
+        boolean isSuccess = run(job, call.get());
+        recordRouted(isSuccess && call.get() == Call.STATUS ? job.addresses() : List.of());
         // The message omits the command's arguments, because they may be secret.
         failure = schedule.failure()
                 .map(why -> "the address hook " + job.name() + " cannot confirm that the network routes "
@@ -107,15 +106,22 @@ public final class AddressHook {
     }
 
     /**
-     * Runs the hook program once, and returns its error, if any. If this node loses one of the addresses, the program
-     * is killed so that it cannot compete with the new master. Its child processes are killed before this returns.
+     * Runs the hook program once, gives the result to the schedule, and returns whether the call succeeded. If this node
+     * loses one of the addresses, the program is killed so that it cannot compete with the new master. Its child
+     * processes are killed before this returns.
      */
-    private Optional<String> run(Job job, Call call) throws InterruptedException {
+    private boolean run(Job job, Call call) throws InterruptedException {
         try (ProcessReaper reaper = new ProcessReaper()) {
             Program.Outcome outcome = Program.run(job.words(call), Map.of(), TIMEOUT, reaper, () -> !isWanted(job));
-            return Optional.of(outcome.text()).filter(_ -> !outcome.isSuccess());
+            if (outcome.exitCode().isPresent()) {
+                schedule.ended(Optional.of(outcome.text()).filter(_ -> !outcome.isSuccess()), now());
+            } else if (isWanted(job)) {
+                schedule.unanswered(outcome.text(), now());
+            }
+            return outcome.isSuccess();
         } catch (IOException unstarted) {
-            return Optional.of(String.valueOf(unstarted.getMessage()));
+            schedule.unanswered(String.valueOf(unstarted.getMessage()), now());
+            return false;
         }
     }
 

@@ -54,7 +54,7 @@ final class HookSchedule {
         return Optional.of(next).filter(_ -> now >= dueAt);
     }
 
-    /** Returns the hook's current error. A failed {@code status} before any {@code take} is normal, and is ignored. */
+    /** Returns the hook's current error. Before any {@code take}, a {@code status} that exits with an error is normal. */
     Optional<String> failure() {
         return failure;
     }
@@ -80,6 +80,14 @@ final class HookSchedule {
             failure = Optional.empty();
             dueAt = now + nextPause();
         }
+    }
+
+    /** Records that the call that was due gave no exit code. For {@code status}, that is an error, not an answer. */
+    void unanswered(String why, long now) {
+        if (next == Call.STATUS) {
+            failure = Optional.of("'status' fails (" + why + ")");
+        }
+        ended(Optional.of(why), now);
     }
 
     private long nextPause() {

@@ -87,6 +87,14 @@ class HookScheduleTest {
     }
 
     @Test
+    void a_status_call_that_hangs_is_reported_without_waiting_for_the_take_call() {
+        schedule.unanswered("it did not end in time", 0);
+        assertThat(schedule.failure()).contains("'status' fails (it did not end in time)");
+        assertThat(runUntil(1)).containsExactly("take 0", "status 1");
+        assertThat(schedule.failure()).isEmpty();
+    }
+
+    @Test
     void a_take_call_that_exits_with_0_but_moves_no_address_is_reported_and_retried_with_backoff() {
         takeHasEffect = false;
         assertThat(runUntil(25))
