@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs keepalived with IPVS on a Debian kernel in qemu. The guest replaces the host of this network namespace: it takes over the link and
-# the IPv4 addresses of eth0. ImportLabTest starts this script, and stops it with SIGTERM.
+# Runs keepalived with IPVS on a Debian kernel in qemu. The script bridges the guest to eth0 of the current network namespace, and moves
+# eth0's IPv4 addresses into the guest. Other hosts then reach the guest at those addresses.
+# ImportLabTest starts this script, and stops it with SIGTERM.
 #
 #   ipvs.sh KEEPALIVED.CONF DIRECTORY      DIRECTORY is for the guest's files
 set -euo pipefail

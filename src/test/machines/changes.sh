@@ -6,7 +6,8 @@ serves_second() { echo "$(client http://192.0.2.81/) $(client 'http://[2001:db8:
 served_only_by() { for _ in 1 2 3 4 5 6; do [[ $(client http://192.0.2.80/) == "$1" ]] || return; done; }
 is_refused() { ! TIME=1 client http://192.0.2.80/ >/dev/null; }
 
-# lb-2 was set up with explicit options and a copied keyring. Checks that it gets the same files by joining with "weir cluster invite".
+# Checks that joining with "weir cluster invite" produces the same files as a manual setup. lb-2 was set up manually, so this function
+# deletes lb-2's files, lets it join, and compares the new files with the old ones.
 join_again() {
     local files=(/etc/weir/weir.edn /etc/weir/keyring /etc/keepalived/keepalived.conf) before
     [[ $(in_machine lb-1 cat "${files[@]:0:2}") == "$(in_machine lb-2 cat "${files[@]:0:2}")" ]] || fail "the hosts have different files"

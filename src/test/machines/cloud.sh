@@ -157,8 +157,8 @@ serves >/dev/null || fail "a failing API has interrupted the service"
 rm "$SHARED/refuse"
 await "the outage is over" reports_nothing lb-1
 
-# During the split both hosts are master, and afterwards lb-1 wins the election. Stall lb-1's API requests, so that lb-2 is the last to
-# take the addresses. lb-1 must then take them back.
+# Test a split brain. While the hosts cannot reach each other, both are VRRP master, and both ask the cloud for the addresses. Block lb-1's
+# API requests, so that the addresses end up on lb-2. After the split, lb-1 is the only master, and must take the addresses back.
 download
 await "the backup holds the download" in_machine lb-1 weir cluster sync
 touch "$SHARED/stall-lb-1"

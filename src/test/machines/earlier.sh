@@ -33,7 +33,8 @@ boot lb 251
 in_machine lb ip address add 192.0.2.80/32 dev eth0
 in_machine lb ip address add 10.0.0.254/24 dev eth1
 
-# The earlier revision runs from this host's files, in the machine's network namespace and BPF file system.
+# Run the earlier revision directly from its checkout, outside the test machine "lb". Give it that machine's network namespace and BPF file
+# system, so that the package installed there can take over its connections.
 cat >"$SHARED/old.edn" <<-EDN
 	{:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
 	            :default-target {:ip "10.0.0.1" :port 80}}]

@@ -35,7 +35,7 @@ refused() { ! (run "$1") 2>/dev/null || fail "this must fail: $1"; expect_output
 install_commands() { block install sh "${INSTALL_BLOCK[$1]}"; }
 remove_commands() { block install sh $((INSTALL_BLOCK[$1] + 1)); }
 
-# Leaves the packages of one version in the machine's working directory: first, later or faulty.
+# Copies the packages of version $1 to the test machine's working directory, replacing any others. See build_versions for the versions.
 offer() { rm -f "$SHARED"/home/weir[-_]* && ln "$SHARED/$1"/weir[-_]* "$SHARED/home/"; }
 
 # Builds the rpm and the tarball from the files in $SHARED/tree. Arguments: the output directory's name, and a suffix for the version.
@@ -55,8 +55,11 @@ build_version() (
     done
 )
 
-# Prepares three versions. "first" is the given packages. "later" adds the file only-later and changes weir.edn. "faulty" drops only-later,
-# and fails to start unless /etc/fixed exists.
+# Prepares three versions of the packages, each in its own directory:
+#
+#   first    the packages that were passed to this script
+#   later    an upgrade that changes weir.edn and adds the file /usr/lib/weir/only-later
+#   faulty   a further upgrade that removes that file again, and fails to start unless /etc/fixed exists
 build_versions() {
     mkdir "$SHARED"/{home,first}
     cp "$DEB" "$RPM" "$TARBALL" "$SHARED/first/"
@@ -167,7 +170,8 @@ test_upgrades() {
     say "the retry succeeded, and the new version serves after a reboot"
 }
 
-# Makes the host the master of a pair whose peer is down.
+# Checks that Weir cannot be uninstalled while the host holds a VIP. To get the VIP, the host becomes VRRP master of a pair with no live
+# peer.
 test_refused_removal() {
     run "weir setup --undo --yes; systemctl restart weir
         weir setup --yes --mode full-nat --vip 192.0.2.80 --target 192.0.2.21:80 --peer 192.0.2.252; systemctl restart weir keepalived"

@@ -71,7 +71,9 @@ start_watch() {
     [[ ${socket_of[$1]} =~ ^[0-9.:]+\ ino:[0-9]+$ ]] || fail "the watch $1 does not have exactly one connection: ${socket_of[$1]}"
 }
 
-# watch_at SERVER OTHER HOST… starts a watch named HOST-at-SERVER on each host. OTHER is drained meanwhile, so the watches go to SERVER.
+# Usage: watch_at SERVER OTHER HOST…
+# Starts "kubectl get --watch" on each HOST, under the name HOST-at-SERVER. The API server OTHER is drained during the start, so that
+# every kubectl process connects to the API server SERVER.
 watch_at() {
     local server=$1 other=$2 host
     type_on "$(master)" "weir drain $other:6443"

@@ -40,7 +40,8 @@ reconfigure() {
     say "$1 serves after: ${*:2}"
 }
 
-# Like reconfigure, but first adds an unrelated address, which the command must remove. This proves that the command endangers the VIPs.
+# Runs a command that removes unknown addresses from a host's interfaces, and checks that the VIPs still answer. A dummy address is added
+# first and must disappear, which proves that the command really removes addresses.
 reconfigure_removing() {
     in_machine "$1" ip address replace 192.0.2.99/32 dev eth0
     reconfigure "$@"

@@ -112,7 +112,8 @@ lb systemctl --quiet is-active weir || fail "the service does not run after the 
 downloaded "to the previous version and back"
 measure
 
-# Recreate the logs directory of earlier versions, and enable the access log at its default path. The log must end up in /var/log/weir.
+# Earlier versions wrote the access log to the directory /var/lib/weir/logs, which is still the default path. Recreate that state. At its
+# next start, the service must move the log to /var/log/weir, and replace the old directory with a symbolic link.
 lb runuser -u weir -- sh -ec 'cd /var/lib/weir; rm logs; mkdir logs; echo earlier >logs/access.log'
 lb sed -i 's,{:enabled false :path "/var/log/weir/access.log"},{:enabled true},' /etc/weir/weir.edn
 download

@@ -20,8 +20,9 @@ SERVER=
 trap '[[ -z $SERVER ]] || kill "$SERVER" || true; clean_up; rm -rf "$SHARED"' EXIT
 
 # Runs a Java program from io.weir.failover in a network namespace. Call this function in the background, because it replaces the shell.
-# The program gets a higher priority than the machines, because a client that lacks CPU time would count answered handshakes as refused.
-# Autogroup scheduling ignores a process's nice value across sessions, so the nice value of the session is set too.
+#
+# The program needs a high CPU priority. The client counts a slow handshake as refused, so waiting for the CPU would cause false results.
+# With autogroup scheduling, "nice" only has an effect within a session, so the session's own priority is raised too.
 program() {
     exec setsid nice -n -10 sh -c '[ ! -e /proc/self/autogroup ] || echo -10 >/proc/self/autogroup; exec "$@"' - \
         nsenter --net="/run/netns/$PREFIX-$1" "$JAVA_HOME/bin/java" -Xmx512m -cp "$CLASSES" "io.weir.failover.$2" "${@:3}"

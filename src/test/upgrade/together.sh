@@ -1,11 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Tests a cluster of two Weir versions: together.sh REVISION. The old node runs that Git revision, and the new node runs this source tree.
-# Established connections and flows of fragmented datagrams move from one node to the other and back. Fails if a connection is lost.
-# The old node may lack full NAT or IPv6-to-IPv4 translation. The new node must then not replicate such connections, and must count them as
-# unprotected. IPv6-to-IPv4 connections stay open meanwhile, and must not hinder the replication of other connections.
-# Only the new node uses :per-datagram, :on-idle :reset, :source-networks and a target file. These features must work in the mixed cluster.
-# The old node must ignore the cluster messages with which nodes compare their discovered targets.
+# The script checks that:
+#
+# - TCP connections and flows of fragmented datagrams survive when their traffic is rerouted to the other node and back.
+# - The new node does not replicate full NAT or IPv6-to-IPv4 connections if the old node lacks that feature. It must count them in the
+#   metric lb_unprotected_connections.
+# - Open IPv6-to-IPv4 connections do not hinder the replication of other connections.
+# - :per-datagram, :on-idle :reset, :source-networks and a target file work, although only the new node uses them.
+# - The old node ignores the cluster messages with which nodes compare their discovered targets.
+#
 # Needs root, git, openssl and python3.
 set -euo pipefail
 
@@ -15,7 +19,7 @@ new=$(cd "$here/../../.." && pwd)
 old=$new/target/upgrade/$revision
 work=$(mktemp -d)
 processes=()
-# shellcheck disable=SC2317 # used by functions that await calls
+# shellcheck disable=SC2317 # it is called indirectly, through the function "await"
 in_host() { nsenter --net="/run/netns/weirmix-$1" "${@:2}"; }
 
 # shellcheck disable=SC2317 # it is called by the trap
@@ -213,8 +217,8 @@ connect idle idle 81
 await "the earlier node has a replica of the idle connection, but none of the datagrams" metric old lb_cluster_conntrack_sync "== $replicas + 1"
 await "the idle connection is reset" grep "was reset" "$work/idle.log"
 await "the earlier node has dropped its replica" metric old lb_cluster_conntrack_sync "== $replicas"
-# The "quiet" connections must still work, although they are older than the "idle" connection that was just reset. Their idle timeout
-# started only when the new node, which has :on-idle, took them over.
+# The client named "quiet" has been silent for longer than the client that was just reset, but its connections must still work. They were
+# opened through the old node, which does not reset idle connections. Their idle timeout starts only when the new node takes them over.
 resume quiet "$quiet"
 [[ $expected == unprotected ]] || lead old
 resume routed "$routed"
@@ -223,8 +227,8 @@ resume routed "$routed"
 for host in old new; do
 	await "the $host node has no replicas left" metric "$host" lb_cluster_conntrack_sync "== 0"
 done
-# Count the replicas of both flows before either flow moves. A node that has just forwarded a flow keeps it for a while
-# after a peer has taken it over, so later counts would depend on the timing.
+# Open one UDP flow through each node, and count the replicas before rerouting either flow to the other node. After rerouting, the first
+# node keeps the flow as its own for a while, so the number of replicas would depend on the timing.
 lead new
 connect split large 55
 split=$!

@@ -161,7 +161,8 @@ kill -USR1 "$split"
 await "still work" "$work/split.log"
 echo "in full NAT: $(tail -n 1 "$work/split.log")"
 
-# No BIRD runs here, so check the routing table that BIRD would read. The server's default route leads to the source network.
+# Weir announces the network of its NAT source addresses by adding a route to table 179, which BIRD reads. No BIRD runs here, so check the
+# table directly. The server's replies reach that network without BGP, through the server's default route.
 await "the source prefix 10.77.9.0/28 is announced" "$work/new.log"
 "${lb[@]}" ip route show table 179 | grep -F 10.77.9.0/28
 "${client[@]}" python3 "$here/clients.py" hold 192.0.2.80 82 >"$work/routed.log" 2>&1 &

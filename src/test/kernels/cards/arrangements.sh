@@ -1,16 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Typical NIC arrangements, one per row: a name, a description, and the differences from two plain NICs. Sourced by cards.sh.
+# Defines the network setups that cards.sh tests, and is sourced by that script. The load balancer is a qemu guest between clients and
+# backends. An "arrangement" is one setup of its NICs and of the devices on top of them, such as VLANs and bonds.
 #
-#   clients=DEVICE backends=DEVICE   the load balancer's device on that side: a NIC from CARDS, or vlan:, bond:, bridge: or
-#                                    macvlan: on top of a NIC (a bond has two: bond:CARD+CARD)
+# Each "arrangement" line below has a name, a description, and some of these options:
+#
+#   clients=DEVICE backends=DEVICE   the load balancer's device towards the clients, and towards the backends. DEVICE is a NIC from
+#                                    CARDS, or is stacked on NICs: vlan:CARD, bridge:CARD, macvlan:CARD or bond:CARD+CARD
 #   listen=DEVICE                    the device on which Weir listens, if it is not the clients' device
 #   beside=CARD                      an additional NIC with the same listeners
 #   return=CARD                      replies to clients leave through this NIC, which has no listener
-#   wire=finished                    client packets arrive as from another machine: with full checksums, and segmented (default)
-#       =merged                      the same, but the host's NIC merges segments before the guest receives them
-#       =unfinished                  client packets arrive as from a guest on the same host: with partial checksums, and unsegmented
-#   clients-mtu=N backends-mtu=N     the default is 1500
+#   wire=finished                    client packets have complete checksums and fit the MTU, as on a physical link (default)
+#       =merged                      checksums are complete, but GRO on the host merges TCP segments before the guest receives them
+#       =unfinished                  checksums and segmentation are left to offloading, as between two guests on the same host
 #   address=any                      the listener has no :address
 #   target=link-local                the target has a link-local address (IPv6 only)
 #   forward=drop                     the load balancer's firewall drops all forwarded packets

@@ -40,7 +40,7 @@ clear_devices() {
     done
 }
 
-# Creates a device of an arrangement and the devices below it. Sets DEVICE to its name.
+# Creates a network device from a description such as vlan:bond:CARD+CARD, including the devices below it. Sets DEVICE to its name.
 make_device() {
     local kind=${1%%:*} below=${1#*:} card
     case $1 in
@@ -69,7 +69,8 @@ make_device() {
     ip link set "$DEVICE" mtu "$2" up
 }
 
-# arrange OPTION=VALUE...: sets up an arrangement. The caller must pass every option that arrangements.sh describes.
+# Configures the guest's devices, addresses and routes for one test setup, and writes the proxies' configuration to $PROXIES. The arguments
+# have the form OPTION=VALUE. The caller must pass every option that arrangements.sh describes.
 arrange() {
     local -A O
     local option TARGET=fd00::2 LISTENERS
@@ -119,7 +120,9 @@ add_addresses() { # NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
 }
 
 # Prints the proxies' configuration. Port 80 goes to the directly connected backend, and port 81 to the backend behind a router.
-list_proxies() { # ADDRESS EXPECT, with LISTENERS and the near IPv6 TARGET
+# The arguments are the values of the options "address" and "expect" (see arrangements.sh). The caller must set two variables:
+# LISTENERS to the devices to listen on, and TARGET to the IPv6 address of the directly connected backend.
+list_proxies() { # ADDRESS EXPECT
     case $1-$2 in
         vip-*)
             proxy near4 192.0.2.80 80 10.0.0.2
@@ -189,7 +192,7 @@ await_ready() {
     return 1
 }
 
-# Detaches the data path from the arrangement's devices.
+# Detaches Weir from the devices under test, by making it listen only on the dummy device "idle". The process keeps running.
 rest() {
     local LISTENERS=(idle)
     proxy idle '' 80 10.0.0.2 >/run/idle.edn

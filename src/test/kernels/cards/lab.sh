@@ -113,8 +113,8 @@ start_servers() {
     done
 }
 
-# Tests one address family and prints a result cell per check. The first cells are for the directly connected client. The last cell tells
-# whether transfers work in both directions over the path with the small MTU.
+# Sends test traffic in one address family, and prints five tab-separated results. The first four come from the directly connected client: a
+# small request, a download, an upload and a large datagram. The fifth comes from a client behind a link with a small MTU.
 ask() { # FAMILY backend|vip (the destination)
     local near=10.0.0.2 far=10.9.9.2 near_port=8080 far_port=8080 vip=192.0.2.80
     [[ $1 == 4 ]] || near=fd00::2 far=fd00:ffff::2 vip=2001:db8::80
@@ -170,7 +170,8 @@ counted() { # WRONG-CHECKSUMS
         "$LAB/before" "$LAB/after"
 }
 
-# Tests a NIC arrangement in each mode. Each mode is first written to $LAB/tried, so that the caller knows which mode has aborted.
+# Tests one network setup from arrangements.sh in each MODE. MODE is usually Weir's attach mode, such as native or tc, or "routing" for a
+# run without Weir. Each mode is logged to $LAB/tried before it starts, so that the caller can tell which one aborted.
 try() { # ARRANGEMENT MODE...
     local option mode words=()
     for option in "${!O[@]}"; do
@@ -195,7 +196,7 @@ try() { # ARRANGEMENT MODE...
     done
 }
 
-# After an arrangement has aborted: prints a row for it, and boots a new guest for the remaining ones.
+# Recovers from an aborted test: prints a result row with the failure, and boots a new guest for the remaining tests.
 replace_guest() { # ARRANGEMENT MODE STATUS
     local what="the lab ended with status $3" last
     [[ $2 != rates ]] || exit "$3"

@@ -2,8 +2,14 @@
 # shellcheck shell=bash
 # Prints the lab's result rows as a table as they arrive, and decides whether each row passes. Sourced by cards.sh.
 #
-# A row is ARRANGEMENT MODE FAMILIES ATTACHED SMALL DOWN UP DATAGRAM PATH COUNTED, separated by tabs. ATTACHED is "INTERFACE MODE,…",
-# or "refused", with the reason in COUNTED.
+# An input row has ten tab-separated fields:
+#
+#   1     the name of the network setup, from arrangements.sh
+#   2     the requested attach mode, or "routing" for a run without Weir
+#   3     the IP version: 4, 6, or 46 for both
+#   4     each interface's actual attach mode, such as "eth0 native,eth1 native"; or "refused" if Weir rejected the configuration
+#   5-9   the result of each check in CHECKS: "right", a description of the failure, or "-" if the check was skipped
+#   10    notes: the data path counters that increased, or the reason why Weir rejected the configuration
 
 CHECKS=(small down up '4 kB' MTU)
 

@@ -19,7 +19,8 @@ SMALL_MTU=1400
 
 on() { ip netns exec "$@"; } # HOST COMMAND...
 
-# Creates the wires. Expects the arrangement's options in O, and the NICs of each side in CARDS_OF.
+# Creates the hosts, and the two bridges that connect the load balancer to the clients and to the backends. The array O must hold the
+# options from arrangements.sh. CARDS_OF[clients] and CARDS_OF[backends] must list the load balancer's NICs for each bridge.
 create_wires() {
     local host side card
     for host in "${HOSTS[@]}"; do
@@ -96,7 +97,7 @@ wire_of() {
     fi
 }
 
-# Connects a host to the wire of its side.
+# Connects the namespace "clients" or "backends" to its bridge with a veth pair.
 plug_in() {
     local side=$1 mtu=$2
     ip link add name "e-$side" mtu "$mtu" type veth peer name card mtu "$mtu" netns "$side"

@@ -29,7 +29,7 @@ class ProxyTest {
     }
 
     @Test
-    void a_modified_copy_of_a_proxy_keeps_exactly_the_options_of_the_original() {
+    void changing_the_routes_or_targets_of_a_proxy_does_not_change_its_options() {
         assertThat(List.of(
                         retrying.withDefaultGroup(GROUP),
                         retrying.withSourceRoutes(List.of()),

@@ -33,10 +33,11 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_migrated_udp_flow_with_an_unset_timestamp_still_moves_away_from_an_unavailable_target(Family family) {
+    void a_udp_flow_that_was_copied_in_an_upgrade_can_still_leave_an_unavailable_target(Family family) {
         run(family, story -> {
-            // An unset timestamp is 0. The jiffies counter wraps around, so 0 can appear to be in the future for weeks.
-            // Simulate that case with a timestamp in the future.
+            // A copied UDP flow may have an unset timestamp, which is 0. Jiffies wrap around, so during half of each
+            // cycle, 0 looks like a future time. That can last for weeks, and must not keep the flow on its target.
+            // Simulate this case with a timestamp 100 seconds ahead.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -97,7 +98,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void migration_copies_an_open_sni_flow_even_if_an_ended_flow_has_the_same_port_and_start_time() {
+    void an_upgrade_does_not_mistake_an_open_sni_connection_for_an_ended_one_from_the_same_client_port() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -129,7 +130,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void targets_can_still_answer_datagrams_that_they_received_before_a_migration(Family family) {
+    void targets_can_still_answer_datagrams_that_they_received_before_an_upgrade(Family family) {
         run(family, story -> {
             List<Role> targets = List.of(TARGET, OTHER_TARGET);
             for (Role target : targets) {

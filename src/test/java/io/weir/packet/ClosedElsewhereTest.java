@@ -91,7 +91,9 @@ class ClosedElsewhereTest extends SurroundedTest {
         runReplicating(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-            report(story, peerFlow(story), TARGET_FIN); // this report is about an earlier connection from the same port
+            // A peer reports a FIN for a flow that began 100 seconds ago. That must be an earlier connection from the
+            // same client port, so this node ignores the FIN.
+            report(story, peerFlow(story), TARGET_FIN);
             assertFlow(story, State.ESTABLISHED, CLIENT_FIN);
             report(story, PeerFlows.aged(peerFlow(story), Duration.ZERO), TARGET_FIN);
             assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
@@ -143,7 +145,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_flow_that_this_node_owns_gets_tcp_probes_only_on_request() {
+    void a_flow_that_this_node_opened_gets_keepalive_probes_only_if_user_space_asks_for_them() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             assertThat(probesAfterSilence(story)).isZero();
@@ -158,7 +160,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void deleting_a_flow_on_a_peer_resets_the_connection_even_just_after_a_takeover(Family family) {
+    void a_node_resets_a_connection_that_a_peer_deleted_even_if_the_node_just_took_it_over(Family family) {
         for (boolean isPromoted : new boolean[] {false, true}) {
             runReplicating(family, story -> {
                 Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -202,7 +204,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_dsr_flow_closes_if_a_peer_reports_its_fins_after_the_takeover() {
+    void a_node_that_took_over_a_dsr_connection_still_records_the_fins_that_the_previous_owner_reports() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 

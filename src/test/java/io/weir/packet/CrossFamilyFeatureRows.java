@@ -102,8 +102,10 @@ final class CrossFamilyFeatureRows {
     }
 
     /**
-     * Opens a connection whose client first sends {@code data}. Expects the first segment sent to the target to contain
-     * the PROXY header, followed by the bytes {@code combined}.
+     * Opens a connection, and checks that the target's first segment after the handshake starts with the PROXY header.
+     *
+     * @param data the payload of the client's first segment
+     * @param combined the payload expected after the PROXY header: {@code data} if it fits, and otherwise nothing
      */
     private static void opens(Headed headed, Flag version, byte[] data, byte[] combined) {
         Crossing connection = begins(headed, version);

@@ -178,8 +178,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // ending(TARGET) expects TARGET to have one active flow fewer than at the previous packet. The cause is not
-            // this SYN, but the expiry timer, which has meanwhile found CLIENT's flow to be idle.
+            // The expiry timer has meanwhile stopped counting CLIENT's idle flow as active. Each step checks all
+            // counter changes since the previous packet, so this step must expect that change with ending(TARGET).
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -349,7 +349,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_handshake_whose_syn_ack_came_on_the_wrong_interface_is_not_counted_as_timed_out(Family family) {
+    void an_answered_syn_is_not_counted_as_a_timeout_even_if_the_answer_used_the_wrong_interface(Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);
@@ -431,7 +431,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void deleting_a_flow_resets_its_client_even_if_an_earlier_flow_used_the_same_client_port(Family family) {
+    void a_deleted_connection_is_reset_every_time_even_if_the_client_keeps_reusing_its_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(2);

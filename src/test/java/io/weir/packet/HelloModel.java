@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path is allowed to connect to a target now. If the client's complete data will match no SNI
-     * route, connecting early is harmless. The model then allows it as soon as the first bytes have arrived.
+     * Whether the data path may already connect to a target. It may do so before it has the whole ClientHello if the
+     * client will get the default target anyway. At least the first byte must have arrived.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

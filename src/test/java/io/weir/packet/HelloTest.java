@@ -204,7 +204,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_client_whose_partial_client_hello_was_evicted_is_reset_unless_it_resends_the_whole_hello() {
+    void a_client_must_resend_its_whole_client_hello_or_be_reset_if_the_buffered_part_was_discarded() {
         times(1, random -> {
             Caller reading = new Caller(story);
             Caller calling = reading.next();

@@ -153,14 +153,10 @@ final class Hellos {
         });
     }
 
-    /**
-     * Simulates that this many days have passed since a target last declined SACK, by backdating the stored timestamp.
-     *
-     * <p>The tests use such a high {@link Setup#HZ} that the jiffies of one day overflow 32 bits. This method truncates
-     * the length of a day to 32 bits, as the data path does.
-     */
+    /** Simulates that days have passed since a target last declined SACK, by moving that timestamp into the past. */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
+        // At the tests' high clock rate, a day in jiffies overflows 32 bits. Truncate it as the data path does.
         long day = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
         BpfMap map = objects.map(MapShape.TARGET_OPTIONS);
         try (Arena arena = Arena.ofConfined()) {

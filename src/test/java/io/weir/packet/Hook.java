@@ -45,7 +45,7 @@ public enum Hook {
         throw new AssertionError(this + " returned " + action);
     }
 
-    /** Returns the hook at which client packets arrive when this hook is tested. */
+    /** Returns where a test must inject client packets. They are incoming packets, so EGRESS tests use INGRESS. */
     public Hook forClients() {
         return this == EGRESS ? INGRESS : this;
     }

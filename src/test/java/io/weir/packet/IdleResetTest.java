@@ -97,7 +97,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void the_idle_reset_skips_udp_flows_and_proxies_that_do_not_enable_it() {
+    void only_tcp_connections_are_reset_when_idle_and_only_if_their_proxy_enables_that() {
         run(Family.V4, story -> {
             story.node(setup -> setup.with(Setup.vip(OTHER_VIP, Family.V4, Setup.OTHER_PROXY, Setup.GROUP)));
             story.pool(resetting(TIMEOUT));
@@ -178,7 +178,9 @@ class IdleResetTest extends SurroundedTest {
             story.carriedByPeer(TCP);
             expireAfter(story, 2 * TIMEOUT);
             assertThat(story.path().shadows().claim(PeerFlows.PEER, _ -> true)).isOne();
-            expireAfter(story, 2 * TIMEOUT); // the peer's data path may still be forwarding the connection
+            // This node has seen no packet yet. The connection may still be active through the peer, so it must not be
+            // reset as idle.
+            expireAfter(story, 2 * TIMEOUT);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
             story.path()
                     .pass(Hook.XDP, Side.CLIENTS, story.tcp(CLIENT, VIP, ACK).frame(), 0);
@@ -199,7 +201,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_reset_reported_by_a_peer_ends_the_connection_if_it_is_also_idle_on_this_node() {
+    void a_connection_that_a_peer_reset_for_being_idle_also_ends_here_if_this_node_saw_no_recent_traffic() {
         run(Family.V4, story -> {
             takeOver(story);
             story.later(TIMEOUT);

@@ -112,8 +112,8 @@ final class Installation implements AutoCloseable {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Setup.Listener::address).collect(Collectors.toSet());
-        // The data path ignores packets whose address is not in the VIP filter. Keep the previous configuration's VIPs
-        // in the filter, because a removed listener may still have half-open flows.
+        // The data path uses the VIP filter to skip packets that are not addressed to a VIP. Keep the previous VIPs in
+        // the filter too. Otherwise a handshake could not finish after its listener was removed.
         VipFilter filter =
                 VipFilter.of(Stream.concat(addresses.stream(), before.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
@@ -212,8 +212,9 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Setup.Slice of = new Setup.Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // A Maglev table comes with a list of its targets only if it has at least LISTED slots. Repeat each
-                // slot to reach that size. Repeating does not change which target is chosen.
+                // The data path reads a group's list of targets only if the Maglev table has at least LISTED slots.
+                // Test tables are smaller, so repeat each slot: [A, B] becomes [A, A, ..., B, B, ...]. Every flow still
+                // gets the same target.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 ServiceAbi.Group.OFFSET.set(slice, offset);
                 ServiceAbi.Group.SIZE.set(slice, slots.size() * times);

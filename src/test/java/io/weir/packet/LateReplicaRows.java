@@ -76,7 +76,10 @@ final class LateReplicaRows {
         story.path().shadows().noteTable(PeerFlows.PEER, 1);
     }
 
-    /** Hides the first peer for a while. Test cases share one data path, so an earlier case may have registered one. */
+    /**
+     * Runs {@code work} as if this node had never had a peer. An earlier test case may have registered a peer in the
+     * shared data path, so this method temporarily clears the first peer's entry.
+     */
     private static void withoutPeers(Story story, Runnable work) {
         BpfMap peers = story.path().objects().map(MapShape.SHADOW_OWNERS);
         MemorySegment first = peers.get(1);
@@ -89,8 +92,12 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication. Also fills the map "failure_marks", which records when each unknown connection was first
-     * seen, with dummy entries of the given age.
+     * Enables replication, and prepares the map "failure_marks".
+     *
+     * <p>With replication, the data path gives an unknown connection one second for its replica to arrive. It needs a
+     * free entry in that map to time the wait.
+     *
+     * @param ageSeconds the age to give all entries. An entry is free once it is a second old, so 0 leaves none free
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

@@ -178,9 +178,10 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // The target sent data without a handshake, so this client port seems to have a direct
-                            // connection to TARGET. A repeated SYN therefore prefers another target. If there is none,
-                            // the SYN still goes to TARGET, because that connection may have ended.
+                            // TARGET sent data instead of a SYN-ACK. So the client probably uses this port for another
+                            // connection to TARGET that bypasses the VIP, and the two connections would collide. A
+                            // retransmitted SYN therefore goes to another target if there is one. If not, it tries
+                            // TARGET again, because the other connection may have ended.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

@@ -53,7 +53,8 @@ class LimitRaceTest extends SurroundedTest {
             byte[] frame = Packet.between(Family.V4, Role.CLIENT, Role.VIP, syn).frame();
             long deadline = System.nanoTime() + TIMEOUT.toNanos();
             TestRun once = TestRun.skb(frame, index, index);
-            // One BPF_PROG_TEST_RUN call repeats the program many times, so that a clock tick can occur during a run.
+            // The race needs a clock tick while both CPUs are in the BPF program. To make that likely, let each system
+            // call run the program many times.
             TestRun often = new TestRun(frame, once.context(), once.room(), REPEATS, once.flags());
             while (Arrays.equals(often.on(program).packet(), frame)) {
                 if (System.nanoTime() - deadline > 0) {

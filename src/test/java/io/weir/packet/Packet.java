@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param extensions the IPv6 extension headers, in order
  * @param piece the fragment's position in the datagram; empty for a whole datagram
  * @param trafficClass the IPv6 traffic class, or the IPv4 type of service
- * @param mayFragment whether an IPv4 packet lacks the DF flag. Fragments never have it
+ * @param mayFragment whether the IPv4 DF flag is clear. In fragments, DF is always clear
  */
 public record Packet(
         Mac to,

@@ -98,8 +98,9 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // A datagram takes the slow path if its target's flow record was last renewed 0.25 s ago or
-                        // more. With this pause, that is common for OTHER_TARGET (1 slot in 10) and rare for TARGET.
+                        // A datagram takes the slow path to renew its target's flow record once that record is 0.25 s
+                        // old. With this pause, OTHER_TARGET gets a datagram only every 0.4 s on average, so it often
+                        // needs the slow path. TARGET gets nine times as many datagrams, and most take the fast path.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);
@@ -374,8 +375,9 @@ final class PerDatagramRows {
                             Story story = socket.story();
                             story.exchange();
                             socket.uses(TURNS, OTHER_TARGET);
-                            // The first datagram from any client enables the fast path for the whole listener port.
-                            // Send it from another source port, so that it does not touch the existing flow.
+                            // The fast path learns that a port has a :per-datagram listener from the first datagram to
+                            // that port. Send that datagram from another client port, so that the existing flow is not
+                            // affected.
                             assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                                     .isEqualTo(OTHER_TARGET);
                             socket.reaches(OTHER_TARGET);
@@ -498,7 +500,8 @@ final class PerDatagramRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
-                        // This pause makes the XDP program handle the datagrams alternately on its fast and slow paths.
+                        // A datagram takes the slow path to renew the flow record once that record is 0.25 s old. With
+                        // this pause, the datagrams therefore alternate between the fast and the slow path.
                         story.later(0.2);
                     }
                 }),

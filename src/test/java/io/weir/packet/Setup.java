@@ -23,12 +23,14 @@ import java.util.Set;
  * @param events whether flows are reported to user space
  * @param totals whether packets and bytes are counted per flow
  * @param buckets the number of flow table buckets in use
- * @param highWatermark the flow count at which the table counts as nearly full. At this count, new UDP flows stay half
- *     open. If the TCP flows alone reach it, a flow that its client resets expires early
+ * @param highWatermark the flow count at which the table is nearly full and starts to save space. New UDP flows then
+ *     stay half-open, so that they can be evicted. If there are this many TCP flows, a flow also expires early after
+ *     its client's RST
  * @param full the maximum number of flows, not counting half-open ones
  * @param limits the rate limits for new connections
- * @param withheld the targets that accept no new connections. The value is true if the target keeps its existing UDP
- *     flows. All other targets accept connections, even if they are not in {@code slots}
+ * @param withheld the targets that accept no new connections. Each maps to true if it still serves its existing UDP
+ *     flows, and to false if those flows must move. All other targets accept connections, even if they are not in
+ *     {@code slots}
  * @param guards the settings that stop clients from reaching targets directly, without a listener
  * @param names the SNI routes
  */
@@ -48,8 +50,9 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * The clock rate, in jiffies per second, that the tests configure in the data path. The kernel's real rate is far
-     * lower, so the data path sees almost no time pass during a test. Tests age flows explicitly instead.
+     * The number of jiffies that the data path treats as one second in tests. A real kernel counts at most 1,000
+     * jiffies per second, so a 1-second timeout lasts at least 1,000 real seconds. Nothing therefore times out by
+     * accident, and tests age flows explicitly.
      */
     public static final int HZ = 1_000_000;
 

@@ -175,7 +175,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_older_flow_from_a_second_peer_does_not_replace_a_replica_with_the_same_client_port(Family family) {
+    void if_two_peers_report_different_connections_from_one_client_port_the_newer_connection_is_kept(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord earlier = flow(story, CLIENT, VIP, OTHER_TARGET);
             FlowRecord later = PeerFlows.aged(flow(story, CLIENT, VIP, TARGET), Duration.ofSeconds(2));
@@ -216,7 +216,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_local_flow_is_kept_if_there_is_no_room_for_the_replica_that_would_replace_it(Family family) {
+    void a_node_keeps_its_flow_if_a_peer_claims_the_connection_but_the_replica_cannot_be_stored(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(setup -> setup.withBuckets(1));
             story.handshake();

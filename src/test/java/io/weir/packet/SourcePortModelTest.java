@@ -254,9 +254,10 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Advances the clock by 0.3 s, which is too short for any handshake to time out during the test. Does nothing
-         * while a connection in stage CLOSED holds a source port, because a packet that arrives a second after the RST
-         * would reopen that connection.
+         * Advances the clock by 0.3 s. The step is small, so that no handshake times out during the test.
+         *
+         * <p>The clock stands still while any connection is in stage CLOSED. Otherwise several steps could add up to a
+         * second since that connection's RST, and a packet that late would reopen the connection.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

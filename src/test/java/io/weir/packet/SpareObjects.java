@@ -72,8 +72,8 @@ final class SpareObjects {
                         arena.allocate((long) indices.length * map.valueSize(), 8),
                         indices.length);
             }
-            // In Weir, the remaining maps with a single element are program arrays or maps of maps. These still list a
-            // key after its deletion, so deleting until the map is empty would never end. Delete the key just once.
+            // A one-element map that reaches the next branch is a program array or a map of maps. Its key is an array
+            // index, which exists even after a deletion. deleteAll would therefore loop forever, so delete only once.
         } else if (entries == 1) {
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));

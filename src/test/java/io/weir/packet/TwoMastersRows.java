@@ -130,9 +130,9 @@ final class TwoMastersRows {
     }
 
     /**
-     * Returns a test case in which another host sends the given packet. The data path must not conclude from this
-     * packet that the sender claims one of this host's addresses. The test verifies this by checking that a later
-     * neighbour solicitation still passes.
+     * Returns a test case that checks that {@code packet} is not mistaken for another master's announcement of the
+     * shared address. After a real announcement, the data path drops neighbour solicitations for that address. The test
+     * therefore expects a solicitation to pass.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

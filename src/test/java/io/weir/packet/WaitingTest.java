@@ -118,7 +118,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_segment_waits_for_the_acknowledgment_of_the_proxy_header_until_a_timeout(Family family) {
+    void data_queued_behind_the_proxy_header_is_sent_after_its_ack_or_dropped_after_a_timeout(Family family) {
         runWithQueue(family, story -> {
             Headed headed = Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
             byte[] second = headed.request(ACK, FIRST + 1000, NOTHING, DATA).frame();

@@ -171,11 +171,12 @@ class CircuitTest {
     }
 
     /**
-     * Returns a circuit breaker in the named state, as of time 0. The following have been half-open for 100 seconds:
+     * Returns a circuit breaker in the named state, as of time 0. Three names stand for a breaker that became half-open
+     * 100 seconds earlier:
      * <ul>
      * <li>SETTLED: all 3 trial connections have succeeded.
      * <li>WAITED: the trial connections have started, but have no result yet.
-     * <li>Any name without its own case: no trial connection has started.
+     * <li>UNTRIED (the default case): no trial connection has started.
      * </ul>
      */
     private static Circuit state(String name) {

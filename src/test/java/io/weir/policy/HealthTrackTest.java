@@ -19,7 +19,8 @@ class HealthTrackTest {
 
     /**
      * The columns are: health status, consecutive successes, consecutive failures, the next check's result, and the
-     * expected status and counts after that check. A status changes after 2 consecutive successes or 3 failures.
+     * expected status and counts after that check. The first check always ends the status UNKNOWN. After that, a change
+     * of status takes 2 consecutive successes or 3 consecutive failures.
      */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")
     @CsvSource(delimiter = '|', textBlock = """

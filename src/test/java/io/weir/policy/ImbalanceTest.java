@@ -35,7 +35,7 @@ class ImbalanceTest {
     }
 
     @Test
-    void an_underloaded_target_gets_its_shortfall_as_weight_but_keeps_its_weight_under_least_connections() {
+    void a_rebalance_weights_targets_by_their_missing_connections_unless_the_proxy_uses_least_connections() {
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);

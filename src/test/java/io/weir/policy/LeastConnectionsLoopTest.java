@@ -60,14 +60,16 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * Returns the amplitude of each oscillation around the ideal share of connections. Deviations below 0.1, the
-     * algorithm's precision, are ignored.
+     * Returns how far the first target's share of the connections swings to each side of its ideal share. A new swing
+     * begins when the distance changes its sign and exceeds 0.1. Smaller distances are within the algorithm's
+     * precision.
      *
-     * @param distances the deviation from the ideal share after each update, on a logit scale
+     * @param distances logit(share) - logit(ideal share) after each update, where logit(p) = ln(p / (1 - p))
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        double furthest = Math.log(1000); // all connections start on one target, which is about this far from ideal
+        // The first target starts with all connections. The logit of 100 % is infinite, so use that of about 99.9 %.
+        double furthest = Math.log(1000);
         boolean above = true;
         for (double distance : distances) {
             if (Math.abs(distance) > 0.1 && distance > 0 != above) {

@@ -158,7 +158,7 @@ class HealthProberTest {
         "CONNECTION_REFUSED,NETWORK_UNREACHABLE,5",
         "NETWORK_UNREACHABLE,CONNECTION_REFUSED,5"
     })
-    void the_healthy_threshold_is_skipped_if_only_the_local_link_was_down(
+    void one_passed_check_makes_a_target_healthy_again_if_its_checks_failed_only_because_the_local_link_was_down(
             CheckError first, CheckError second, int passedChecks) {
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 5, 2)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000);

@@ -307,7 +307,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void all_nodes_roll_back_an_unconfirmed_revision_even_if_the_proposer_died() {
+    void all_nodes_roll_back_a_config_change_that_is_not_confirmed_in_time_even_if_the_node_that_made_it_died() {
         Run run = new Run(1, 3);
         run.node(0).propose("bad", 10);
         run.world.run(1_000);

@@ -263,8 +263,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // List the route's target file only once, in place of server 0 or 2. Unlike server 1, these
-                        // servers are never removed from the configuration.
+                        // One file lists several servers, but the configuration must name the file only once. So emit
+                        // it for just one of the route's servers. Do not choose server 1 (REMOVED), because the filter
+                        // above may drop that server.
                         ? Stream.of(target(
                                         service,
                                         proxy,

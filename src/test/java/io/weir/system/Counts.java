@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // With VRRP, the master alone must count every connection, because its connection limits and admin commands
-        // ignore the other nodes' counts. The list "counts" has one entry per node.
+        // "counts" has one entry per node. With VRRP, the master's own count must include every connection. Its
+        // connection limits and admin commands use only that count, so a correct sum over all nodes is not enough.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);

@@ -138,8 +138,9 @@ enum Feature {
      */
     enum Kind {
         NETWORK,
+        /** A setting of the whole test site, such as the number of nodes or the XDP mode. */
         SITE,
-        /** Like SITE, but not supported by the previous release of Weir. */
+        /** A setting of the whole test site that the previous release of Weir does not support. */
         NEWER_SITE,
         EVENT,
 
@@ -214,16 +215,16 @@ enum Feature {
     /** The features that cannot be combined with this one. Each pair is listed once. */
     private List<Feature> excludes() {
         return switch (this) {
-            // With BGP, the VIPs are routed to the nodes and not assigned to them. That rules out NO_ADDRESS,
-            // LOCAL_ADDRESS, CLIENTS_ON_NODES and TWO_MASTERS. SOURCE_ADDRESSES would add nothing, because a BGP setup
-            // already gives each node its own source addresses. With NAT, the servers would need connection marks to
-            // route each reply back through the right node.
+            // BGP excludes:
+            // - NAT, because the servers would need connection marks to route each reply through the right node.
+            // - SOURCE_ADDRESSES, because a BGP setup already gives each node its own source addresses.
+            // - The other four, because they need a VIP that is assigned to a node. With BGP, VIPs are only routed.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
             // With DSR, a server's RST (SERVER_RESETS) bypasses Weir, which would then count the connection as open for
             // minutes. Weir refuses to combine DSR with the other features in this list.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // With two VRRP masters, the VIP is a local address on both nodes. A packet that one node sends to the VIP
-            // therefore never reaches the other node.
+            // With two VRRP masters, both nodes have the VIP as a local address. A client or server on one node then
+            // cannot reach the other node through the VIP, so neither may run on the nodes.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
             // A server with a full backlog may drop the final ACK of a SYN cookie handshake. If the client expects the
             // server to send first, both ends then wait forever, even without Weir.
@@ -232,8 +233,9 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // If a server runs on a node, the router may send the server's replies back to that same node. Weir
-            // forwards such replies but does not trust them, so it would miss the server's FIN; see docs/full-nat.md.
+            // With SOURCE_NETWORKS, servers must not run on the nodes. Such a server sends its replies to the router,
+            // which may send them back to the same node. They then arrive on an unexpected interface, so Weir does not
+            // update the flow from them, and misses the server's FIN. See docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);

@@ -136,7 +136,7 @@ final class History {
         return periods(rule, connection).anyMatch(period -> period.overlaps(connection));
     }
 
-    /** Whether the connection overlapped with an event during which Weir does not guarantee that it survives. */
+    /** Whether the test must tolerate the loss of this connection, for example because it opened during a failover. */
     boolean mayBeLost(Connection connection) {
         return openedIn(Rule.MOVING, connection)
                 || wasOpenIn(Rule.MAY_BE_LOST, connection)

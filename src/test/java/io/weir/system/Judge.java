@@ -83,8 +83,9 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // If the listener has no configured address, the NAT source address is normally the VIP. Just after a failover,
-        // a node may not yet have noticed that it holds the VIP, so also accept the nodes' own addresses.
+        // With NO_ADDRESS, the listener accepts connections to any address of the node, including the VIP. The VIP is
+        // then normally the NAT source address too. Just after a failover, a node may not have noticed yet that it
+        // holds the VIP, and use its own address instead.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -147,9 +148,11 @@ record Judge(History history) {
 
     /**
      * Whether a connection respects session persistence: it must reach the same server as the client's previous
-     * connection, unless the pool of targets has changed. In an active-active cluster, a node may not have learned of
-     * the previous connection yet. So in such a cluster, older connections count as "previous" too if they began at
-     * most {@code REPLICATION_SECONDS} before the latest one.
+     * connection, unless the pool of targets has changed.
+     *
+     * <p>With BGP, several nodes are active, and replication between them takes up to {@code REPLICATION_SECONDS}. A
+     * node may therefore still use the server of an older connection. That is accepted if the older connection began at
+     * most {@code REPLICATION_SECONDS} before the previous one.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -171,8 +174,8 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Skip the test clients for the allow and deny files. They may open several first connections at once, before a
-        // persistence entry exists, so those connections can reach different servers.
+        // Do not check table-based persistence for LISTED_CLIENTS, which test the access lists. Such a client may open
+        // several connections at once before it has a table entry, and those can reach different servers.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -191,9 +194,11 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the set of targets changed while the two connections were being assigned, so that their targets may
-     * differ. The period ends when both have a target. {@code before} can be the last to get one: with SNI routing, a
-     * silent client gets a target only when the wait for its TLS ClientHello times out.
+     * Whether the two connections may have different targets, because the set of targets changed. A change counts from
+     * the start of {@code before} until both connections have a target.
+     *
+     * <p>The earlier connection can get its target last. With SNI routing, a silent client gets a target only when the
+     * wait for its TLS ClientHello times out.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

@@ -144,9 +144,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // The test wants the clients and the servers to use different VRRP masters, so it flushes the neighbour
-            // tables of only one group. If both groups sent new ARP requests, they would get the same replies and
-            // choose the same master.
+            // The clients and the servers should use different masters. Both groups now use the second master, which
+            // announced the VIPs last. Make only one group send new ARP requests, so that it can switch masters. If
+            // both groups asked, they would get the same replies and again use the same master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

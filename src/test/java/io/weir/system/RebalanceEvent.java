@@ -34,8 +34,8 @@ final class RebalanceEvent {
     private static final int EXTRA = 24;
 
     /**
-     * The test expects resets only if a service has at least this many connections per node. With fewer, even an empty
-     * server may count as balanced, because Weir tolerates a difference of one connection.
+     * With at least this many connections per node, a service is so unbalanced that Weir must reset some. With fewer,
+     * even a server without connections may count as balanced, because Weir tolerates a difference of one connection.
      */
     private static final int ENOUGH = 6;
 
@@ -140,7 +140,7 @@ final class RebalanceEvent {
         awaitEnd(leaving::stream);
     }
 
-    /** Counts the added connections that are still open. Few may be left, if {@link #unbalance} closed most of them. */
+    /** Counts the connections that {@link #unbalance} opened for this service and that are still open. */
     private long remaining(Service service) {
         return extra.stream()
                 .filter(one -> one.plan.service().equals(service) && one.isOpenAtClient())
@@ -173,8 +173,9 @@ final class RebalanceEvent {
                 reset.add(one);
                 openLike(one.plan);
             }
-            // The node waits for the reset clients to reconnect. Some never do, because they have finished or have
-            // reconnected through another node. Open extra connections, so that the node need not wait for its timeout.
+            // After the resets, the node waits until as many new connections have arrived. Some clients never come
+            // back, because they have finished or now use another node. Open connections in their place, so that the
+            // node does not wait until its timeout.
             if (report.path("message").asText().startsWith("waiting") && !own.isEmpty() && added[0] < EXTRA) {
                 openLike(own.get(added[0]++ % own.size()).plan);
             }

@@ -159,10 +159,11 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy's configuration lists NAT source addresses. Besides the feature SOURCE_ADDRESSES, one case
-     * needs the list: all hosts are on one switch, and no VIP has the targets' address family. On one switch, a node
-     * normally uses the VIP as its NAT source. Without a suitable VIP it would use its host address, and connections
-     * would not survive a failover.
+     * Whether the proxy's configuration lists NAT source addresses.
+     *
+     * <p>The NAT source address must move to the other node in a failover. If all hosts are on one switch, a VIP
+     * normally serves that purpose. With CROSS_FAMILY, there may be no VIP of the targets' address family. The node
+     * would then use its host address, which does not move, so the configuration must list an address.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

@@ -100,7 +100,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void scenarios_for_an_earlier_version_have_no_source_networks() {
+    void scenarios_for_an_earlier_weir_version_omit_the_newer_source_networks_setting() {
         assertThat(scenarios(50)).anyMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));
         assertThat(scenarios(50).map(Scenario::withReleasedKeysOnly))
                 .noneMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));

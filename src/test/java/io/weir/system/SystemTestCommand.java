@@ -84,9 +84,11 @@ public final class SystemTestCommand implements Callable<Integer> {
     }
 
     /**
-     * Generates the scenario for a seed. With {@code --against}, the scenario runs on an earlier Weir version, so it
-     * omits newer configuration keys. It also omits faults in files and configuration revisions, because injecting
-     * those needs newer commands. The option {@code --accidents} adds these faults back.
+     * Generates the scenario for a seed.
+     *
+     * <p>With {@code --against}, the scenario runs on an earlier Weir version, so it omits newer configuration keys. It
+     * also omits the features of kind ACCIDENT, such as damaged files, because they need newer commands. The option
+     * {@code --accidents} keeps those features.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

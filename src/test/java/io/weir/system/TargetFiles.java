@@ -53,8 +53,9 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Writes all target files. A service's files list the server {@link Configuration#REMOVED} only if {@code
-     * isComplete} is true for that service.
+     * Writes all target files.
+     *
+     * @param isComplete whether a service's files list all its servers. If not, they omit server 1
      */
     void write(Predicate<Service> isComplete) {
         for (Service service : services()) {
@@ -84,11 +85,14 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Removes one server from the target files, deletes the files, runs the event, and then restores the complete
-     * files. The removed server must keep its connections and get no new ones. A node that restarts during the event
-     * finds no files, so it must use the target list that it has saved.
-     *
-     * <p>The server is not removed from services with backup servers, because the events expect backups to be idle.
+     * Runs a test event, such as a node restart, while the target files are missing:
+     * <ol>
+     * <li>Removes one server from the files. That server must keep its connections and get no new ones.
+     * <li>Deletes the files.
+     * <li>Runs the event. A node that restarts finds no files, so it must use the target list that it has saved.
+     * <li>Restores the files with all servers.
+     * </ol>
+     * Step 1 skips services with backup servers. The removal could activate a backup, which the test does not expect.
      */
     void changeAround(Runnable event) {
         if (services().isEmpty()) {
@@ -139,7 +143,7 @@ record TargetFiles(Site site) {
                 }));
     }
 
-    /** Waits until each node has the server {@link Configuration#REMOVED} again, in every route that lists it. */
+    /** Waits until server 1, which {@link #changeAround} removes, is back in all its routes on every node. */
     void awaitComplete() {
         for (Service service : services()) {
             long routes = service.has(Feature.SOURCE_ROUTE) ? service.families().size() : 0;

@@ -70,14 +70,14 @@ final class Traffic implements AutoCloseable {
         blocked = Optional.of(client);
     }
 
-    /** Pauses the connections from the clients that the access list files name. Call this before changing the files. */
+    /** Pauses the two clients that test the access lists. Call this before changing the access list files. */
     synchronized void pauseListedClients() {
         blocked = Optional.empty();
     }
 
     /**
-     * Opens connections from the clients that the access list files name. The client that is currently denied opens one
-     * on every call, so that the test notices even a brief lapse in the enforcement of the access list.
+     * Opens connections from the two clients that test the access lists. The blocked client tries on every call, so
+     * that the test notices if Weir admits that client even briefly.
      */
     private synchronized void openListed(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {

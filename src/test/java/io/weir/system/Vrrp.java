@@ -84,9 +84,11 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Waits until the host has received the node's announcements. Then deletes the host's neighbour entries for the
-     * floating addresses, as if they had expired. "ip neighbour flush" is unsuitable, because it repeats until the
-     * table is empty. A busy host could then send a second ARP request, which both masters would answer.
+     * Makes a host resolve the VRRP addresses again while both nodes are master. First waits until the host's neighbour
+     * entries point to {@code announcer}, the node that has just claimed the addresses. Then deletes those entries.
+     *
+     * <p>"ip neighbour flush" is unsuitable, because it repeats until the table is empty. A busy host could then send a
+     * second ARP request, which both masters would answer.
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

@@ -26,7 +26,7 @@ public final class FakeCounts implements DataPathCounts {
         targets.put(index, traffic(active, packets));
     }
 
-    /** Sets a target's counters, as if the target had one connection and only its replies passed through the node. */
+    /** Sets a target's counters to one open connection, no packets to the target, and {@code packets} replies. */
     public void putReplies(int index, long packets) {
         targets.put(index, new Traffic(1, new Volume(0, 0), new Volume(packets, packets * 100)));
     }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class RunTest {
 
     @Test
-    void a_half_created_network_namespace_adds_no_error_line_to_the_captured_output_of_ip_link() {
+    void the_harmless_error_that_ip_link_prints_while_a_namespace_is_being_created_is_removed_from_its_output() {
         String output = Run.command("unshare", "--mount", "--net", "sh", "-ec", """
                 mount -t tmpfs none /run
                 ip netns add peer

@@ -20,7 +20,7 @@ class SourcePrefixesTest {
     }
 
     @Test
-    void bgp_announces_each_source_NAT_network_plus_host_routes_for_this_nodes_addresses_in_that_network() {
+    void a_node_announces_each_NAT_source_network_and_a_host_route_for_each_address_that_it_uses_there() {
         String settings = """
                 :bgp {:enabled true} :source-networks ["10.9.0.0/28" "2001:db8:9::/64"]
                 :source-addresses ["10.9.0.1" "10.9.1.1" "2001:db8:9::1"]""";

@@ -57,7 +57,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_new_master_quickly_retakes_the_addresses_if_a_delayed_call_of_the_old_master_moves_them() {
+    void a_new_master_quickly_takes_the_addresses_back_if_they_move_away_just_after_the_failover() {
         runUntil(1);
         isHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
@@ -72,7 +72,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_failed_take_call_is_retried_with_backoff_and_reported_until_a_status_call_succeeds() {
+    void a_failure_to_move_the_addresses_is_retried_with_backoff_and_reported_until_the_move_is_verified() {
         isApiUp = false;
         assertThat(runUntil(35))
                 .filteredOn(call -> call.startsWith("take"))
@@ -95,7 +95,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_take_call_that_exits_with_0_but_moves_no_address_is_reported_and_retried_with_backoff() {
+    void a_hook_script_that_succeeds_without_moving_the_addresses_is_reported_and_retried_with_backoff() {
         takeHasEffect = false;
         assertThat(runUntil(25))
                 .filteredOn(call -> call.startsWith("take"))

@@ -43,7 +43,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_standalone_node_owns_all_VIPs_and_nat_source_addresses_except_loopback_and_node_addresses() {
+    void a_standalone_node_claims_its_VIPs_and_NAT_source_addresses_but_no_loopback_or_host_address() {
         assertThat(select("")).isEqualTo(ALL);
     }
 
@@ -58,7 +58,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_that_is_master_of_only_some_vrrp_instances_owns_only_the_addresses_on_its_interfaces() {
+    void a_node_that_is_both_vrrp_master_and_backup_claims_only_the_VIPs_that_are_assigned_locally() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(select(FIFO)).containsExactly(HELD);

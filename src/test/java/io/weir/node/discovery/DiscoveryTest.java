@@ -122,7 +122,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void an_srv_target_keeps_addresses_that_a_new_answer_omits_if_the_lookup_of_its_host_name_fails() {
+    void an_srv_target_keeps_its_known_addresses_while_its_host_name_cannot_be_resolved() {
         dns.serve("1 5 80 a. 10.0.0.1 2001:db8::1, 1 5 80 b. 10.0.0.2");
         try (Discovery discovery = discovery()) {
             startSrv(discovery);

@@ -105,7 +105,7 @@ class HostWatchTest {
     }
 
     @Test
-    void a_failed_notification_of_the_data_path_is_retried() throws Exception {
+    void the_data_path_is_notified_again_if_it_fails_to_handle_a_network_change() throws Exception {
         refusals.set(2);
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip address add 10.9.0.1/24 dev front");
@@ -124,7 +124,7 @@ class HostWatchTest {
     }
 
     @Test
-    void routes_to_the_initial_targets_are_watched_until_a_configuration_is_applied() throws Exception {
+    void the_watch_checks_the_routes_to_the_targets_that_it_was_started_with() throws Exception {
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip link set front mtu 1400");
             await(() -> view.asked.size() > 1);

@@ -44,7 +44,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void next_hops_are_resolved_without_traffic_and_stay_kernel_managed_after_the_watch_closes() throws Exception {
+    void the_kernel_resolves_next_hops_in_advance_and_keeps_them_after_the_watch_is_closed() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6, FAR_TARGET));
             for (String hop : List.of("10.9.0.2", "fd09::2", "10.9.0.3", "10.9.0.4")) {

@@ -108,7 +108,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void cross_family_nat_uses_a_VIP_of_the_targets_family_as_its_source_or_else_the_host_address() {
+    void nat_from_IPv6_to_IPv4_prefers_an_IPv4_VIP_to_the_host_address_as_its_source_address() {
         assertThat(Node.at(V6_VIP, FULL, "", NEAR).uses()).containsExactly(use(OWN, Origin.HOST));
         assertThat(Node.at(V6_VIP, LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.at(V6_VIP + " \"192.0.2.80\"", FULL, "", NEAR).uses()).containsExactly(use(VIP, Origin.VIP));
@@ -126,7 +126,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void cross_family_nat_from_the_host_address_causes_a_warning_in_a_two_node_failover_setup() {
+    void nat_from_IPv6_to_IPv4_causes_a_warning_if_its_source_address_would_not_move_in_a_failover() {
         assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()

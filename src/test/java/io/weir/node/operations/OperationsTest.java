@@ -113,7 +113,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_failed_dns_lookup_does_not_change_the_address_of_an_existing_source_route() {
+    void a_route_that_matches_clients_by_host_name_keeps_its_resolved_address_when_dns_fails() {
         loadBalancer.routes("web").add(new SourceRoute(OFFICE, group("10.0.0.3"), false));
         resolverAnswers.set(false);
 

@@ -24,7 +24,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_node_detects_that_a_peer_still_stores_the_connections_of_a_departed_node() {
+    void a_node_detects_that_it_lacks_connections_which_a_peer_has_copied_from_a_dead_node() {
         ReplicationStatus.Peer inSync = new ReplicationStatus.Peer(true, true, true, 0, 0, 0, 0, 0, 0, 0, 0, 0);
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);
@@ -38,7 +38,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_peer_that_lacks_copies_of_this_nodes_flows_is_reported_only_while_it_is_in_service() {
+    void a_peer_with_missing_replicas_counts_as_lagging_unless_the_peer_is_out_of_service() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
         Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
 

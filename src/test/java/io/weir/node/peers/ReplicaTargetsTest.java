@@ -65,7 +65,7 @@ class ReplicaTargetsTest {
         "TCP, web,   127.0.0.1, 80, ''",
         "TCP, web,   fe80::1%eth0, 80, ''"
     })
-    void a_target_index_is_requested_only_for_connections_that_this_node_could_take_over(
+    void the_target_of_a_replicated_connection_is_added_to_the_bpf_maps_only_if_this_node_could_forward_to_it(
             Protocol protocol, String proxy, String address, int port, String expected) {
         Flow.Peer client = new Flow.Peer(Endpoint.of("198.51.100.1", 1).address(), 40_000);
         Flow.Peer vip = new Flow.Peer(Endpoint.of("192.0.2.1", 80).address(), 80);

@@ -98,7 +98,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_first_revision_embeds_its_access_lists_without_node_specific_data() throws IOException {
+    void the_first_config_revision_stores_its_access_lists_without_a_node_name_or_timestamp() throws IOException {
         Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
         revisions = directory.resolve("empty");
 
@@ -108,7 +108,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_revision_without_an_embedded_access_list_needs_the_list_file_or_a_cached_copy() throws IOException {
+    void an_access_list_that_is_not_stored_with_the_config_is_read_from_its_file_or_the_cache() throws IOException {
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -123,8 +123,8 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_first_reload_of_an_access_list_after_an_upgrade_can_be_rolled_back() throws IOException {
-        // Use a unique pin path, because the name of the node's access list cache is derived from it.
+    void a_rollback_restores_an_access_list_even_if_the_old_config_stored_only_its_file_name() throws IOException {
+        // The name of the access list cache file depends on :pin-path. Use a unique path to get a private cache.
         Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
         store(allowing, 0);
         StoredRevisions start = start(false);
@@ -184,7 +184,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void startup_fails_without_the_revision_directory_even_if_the_last_revision_id_is_lost() throws IOException {
+    void an_empty_marker_file_is_enough_to_detect_at_startup_that_the_saved_configs_are_lost() throws IOException {
         Revision running = runWithList();
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);

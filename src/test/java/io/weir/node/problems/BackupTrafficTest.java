@@ -40,7 +40,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void replies_through_a_vrrp_backup_cause_a_warning_only_if_they_come_from_another_host() {
+    void a_vrrp_backup_warns_about_forwarding_a_targets_replies_unless_the_target_runs_on_the_backup_itself() {
         assertThat(outagesAfterRepliesOf(Hosts.OWN)).isEmpty();
         assertThat(outagesAfterRepliesOf("10.0.0.1")).hasSize(1);
     }
@@ -87,7 +87,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_routed_vip_causes_no_warning_if_the_node_is_master_of_at_least_one_vrrp_instance() {
+    void traffic_to_a_VIP_that_is_routed_to_the_node_is_not_reported_if_any_vrrp_instance_is_master() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

@@ -128,7 +128,7 @@ class RebalanceTest {
     }
 
     @Test
-    void the_longest_idle_connections_are_reset_first_and_a_delayed_step_causes_no_burst_of_resets() {
+    void a_rebalance_resets_the_most_idle_connections_first_and_does_not_catch_up_in_a_burst_after_a_delay() {
         open(90, 0, 0);
         RunningRebalance rebalance = rig.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();
@@ -138,7 +138,7 @@ class RebalanceTest {
     }
 
     @Test
-    void each_route_is_balanced_separately_and_udp_flows_and_routes_with_persistence_are_skipped() {
+    void a_rebalance_treats_each_route_separately_and_moves_only_tcp_connections_without_session_persistence() {
         configure(THREE + """
                  :source-routes [{:source "10.9.0.0/16" :targets ["10.0.0.1:8080" "10.0.0.2:8080"]}
                                  {:source "10.9.9.0/24" :targets ["10.0.0.1:8080" "10.0.0.2:8080"] :session-persistence true}]
@@ -166,7 +166,7 @@ class RebalanceTest {
     }
 
     @Test
-    void steering_ends_as_soon_as_a_target_fails_without_waiting_for_the_next_rebalance_step() {
+    void a_target_failure_immediately_cancels_the_temporary_weights_of_a_rebalance() {
         RunningRebalance rebalance = steering();
         rig.engine
                 .submit(new Event.ForceHealth("web", target(3), Optional.of(false)))
@@ -176,7 +176,7 @@ class RebalanceTest {
     }
 
     @Test
-    void a_rebalance_stops_if_all_targets_fail_at_once_even_though_their_weights_do_not_change() {
+    void a_rebalance_stops_if_all_targets_fail_at_once() {
         RunningRebalance rebalance = steering();
         report(HealthTrack.Status.UNHEALTHY, 1, 2, 3);
         assertStopped(rebalance, "a target has failed");
@@ -254,7 +254,7 @@ class RebalanceTest {
         "refusal, a new connection to 10.0.0.3:8080 has failed",
         "shutdown, node is stopping"
     })
-    void a_reload_failover_refused_connection_or_shutdown_stops_a_rebalance(String event, String message) {
+    void a_disruptive_event_stops_a_rebalance_and_restores_the_weights(String event, String message) {
         int[] before = table();
         RunningRebalance rebalance = steering();
         switch (event) {

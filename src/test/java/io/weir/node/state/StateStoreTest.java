@@ -233,7 +233,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void saved_drains_are_discarded_only_if_a_fresh_data_path_starts_from_another_config_file_without_a_reboot(
+    void drained_targets_stay_drained_after_a_restart_unless_weir_was_detached_and_now_uses_another_config_file(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 

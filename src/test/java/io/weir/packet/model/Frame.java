@@ -64,8 +64,8 @@ final class Frame {
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];
         }
-        // The checksum pads data of odd length with a zero byte. The old data is added in its one's complement, so its
-        // padding byte is 0xff instead.
+        // An incremental update (RFC 1624) removes the old bytes from the checksum by adding their complement. Data of
+        // odd length was summed with a zero byte as padding, so also add the complement of that byte, 0xff.
         int padding = before.length % 2 == 0 ? 0 : 0xff;
         return new Checksum()
                 .add(~checksum & 0xffff)

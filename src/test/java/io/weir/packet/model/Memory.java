@@ -23,8 +23,8 @@ import java.util.TreeMap;
 final class Memory {
 
     /**
-     * Once a client port has this many non-evictable flows, its new UDP flows stay half-open, so that they can be
-     * evicted.
+     * The limit on established UDP flows from one client address and port, which can send to many VIP ports. Further
+     * flows stay in the half-open state, in which the flow table may evict them.
      */
     private static final int UDP_FLOWS_OF_PORT = 16;
 
@@ -180,7 +180,10 @@ final class Memory {
         ALREADY,
         /** The flow table is full. */
         FULL,
-        /** This client port already has a connection to the same target through another VIP. */
+        /**
+         * The same client port already reaches the same target through another VIP. The target's replies to the two
+         * connections would look identical.
+         */
         TAKEN
     }
 

@@ -35,9 +35,13 @@ final class Output {
     }
 
     /**
-     * Whether a reply is forwarded without NAT, so that a peer node translates it. This happens if the reply comes from
-     * a server on this host, the peer owns the flow, and the reply is routed to the peer. The real data path also
-     * checks whether this host has the VIP, but in these tests the host never has it.
+     * Whether this node passes a reply on unchanged, because a peer will translate it. All of these must hold:
+     * <ul>
+     * <li>The reply comes from a server on this host.
+     * <li>A peer owns the flow, and this node has only a replica.
+     * <li>The route to the reply's destination has a gateway, which is assumed to be that peer.
+     * </ul>
+     * The real data path also checks whether this host has the VIP. In these tests, the host never has it.
      */
     static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
         return hook == Hook.EGRESS

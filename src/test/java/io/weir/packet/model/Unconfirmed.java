@@ -66,8 +66,8 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            // A data segment cannot answer a SYN, so this packet belongs to another connection. The real data path also
-            // treats an ACK without data this way. The model does not, because no test sends such an ACK.
+            // The target sent data where a SYN-ACK or RST was expected, so the data belongs to another connection. In
+            // the real data path, an empty ACK has the same effect. No test sends one, so the model omits that case.
             half.another = true;
             return null;
         }
@@ -274,10 +274,10 @@ final class Unconfirmed {
     }
 
     /**
-     * Marks a flow's handshake as complete, and returns whether that succeeded. It fails if the flow table is full, or
-     * if the target's replies would also match another flow.
+     * Marks a flow's handshake as complete, and returns whether that succeeded. It fails if the flow table is full.
      *
-     * @throws Refusal if {@code packet} is from the client and the target's replies would also match another flow
+     * <p>It also fails if another flow already matches the target's replies. In that case, a target's packet makes this
+     * method return false, and a client's packet makes it throw a {@link Refusal}.
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

@@ -134,7 +134,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_ignores_connection_limits_when_it_lists_the_target_shares_of_a_per_datagram_proxy() {
+    void the_explain_command_does_not_mention_connection_limits_if_each_datagram_is_balanced_separately() {
         Node node = new Node(PER_DATAGRAM, "");
         assertThat(node.explain("share", UDP, CLIENT, Choice.DATAGRAM, SOURCE))
                 .containsExactly("75.0 % to 10.0.0.1:80", "25.0 % to 10.0.0.2:80");
@@ -161,7 +161,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_mentions_failover_only_for_replicated_source_nat_flows_in_a_BGP_cluster() {
+    void the_explain_command_omits_the_failover_note_unless_a_BGP_cluster_replicates_the_full_nat_flow() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
