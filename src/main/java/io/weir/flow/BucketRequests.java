@@ -12,16 +12,23 @@ final class BucketRequests {
     /** The hash buckets that contain a flow whose target is not configured on this node. */
     private final BitSet unknown = new BitSet();
 
-    /** The hash buckets with a flow that did not fit into the replica table. Requested again when there is room. */
+    /**
+     * The hash buckets with a flow that did not fit into this node's replica table. Once the table has room, this node
+     * asks the peer to resend these buckets.
+     */
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The hash buckets with flows that both this node and the peer claim. A node gives up its claim once it has seen no
-     * packet of the flow for 2 s. The retry waits slightly longer, so that the conflict can end first.
+     * Schedules the requests for hash buckets with a contested flow, which is a flow that both this node and the peer
+     * forward. When the peer resends such a flow, this node can give it up, but only after 2 s without a packet. So the
+     * first request waits slightly longer than 2 s.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The local hash buckets of the flows that both nodes claim. Each node hashes flows with its own key. */
+    /**
+     * The hash buckets that this node must resend to the peer, because they have a flow that both nodes forward. These
+     * bucket numbers differ from those in {@link #contested}, because each node hashes flows with its own key.
+     */
     private BitSet contestedHere = new BitSet();
 
     /**
@@ -121,7 +128,10 @@ final class BucketRequests {
         return due;
     }
 
-    /** Returns and clears the local buckets of flows that both nodes claim. Empty until their retry is due. */
+    /**
+     * Returns the hash buckets that this node must resend to the peer, and then forgets them. Each bucket has a flow
+     * that both nodes forward. The result is empty until the timer {@link #contested} is due.
+     */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

@@ -7,9 +7,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Stands in for flow replication when it is disabled on this node. Sends each peer a SILENCE frame, which makes the
- * peer drop its replicas of this node's flows. A peer may miss that frame, or forget it after declaring this node dead.
- * To repeat it, this class answers every incoming frame with SILENCE. Peers send a frame every second.
+ * Replaces flow replication when it is disabled on this node. It sends each peer a SILENCE frame, which tells the peer
+ * to drop its replicas of this node's flows.
+ *
+ * <p>One SILENCE frame is not enough. The frame may be lost, and a peer that declares this node dead forgets that
+ * replication is disabled here. So this class also answers every incoming frame with SILENCE. Peers send a frame every
+ * second.
  */
 public final class DisabledReplication implements Replication {
 

@@ -121,8 +121,9 @@ final class FlowExchange {
     }
 
     /**
-     * Handles a flow that reuses the addresses and ports of an earlier flow. A peer whose Weir version cannot store the
-     * new flow would keep the earlier one, so this method sends that peer a close event.
+     * Sends older peers a close event for an earlier flow that had the same addresses and ports as {@code flow}. A peer
+     * normally overwrites the earlier flow when it receives the new one. But the new flow may use a feature that an
+     * older peer lacks, such as source NAT. That peer never receives the new flow, and would keep the earlier one.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -238,10 +239,12 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle TCP connections after a peer reconnects, to find those that were closed through that peer.
+     * Probes idle TCP connections after a peer reconnects. While the peer was disconnected, a connection's FIN or RST
+     * may have passed through the peer without this node's knowledge. The probes find such closed connections.
      *
-     * <p>First waits until the peer has acknowledged all of this node's flows, because replies to the probes may reach
-     * the peer. A peer that lacks the flow would forward a reply without NAT, and the client would answer with an RST.
+     * <p>The network may route a reply to a probe through the peer too. If the peer lacked the flow, it would forward
+     * the reply without NAT, and the client would answer with an RST. So the probes wait until the peer has
+     * acknowledged all of this node's flows.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
@@ -329,7 +332,10 @@ final class FlowExchange {
                 .orElseGet(own::count); // no peer has received the full table yet, so all flows count
     }
 
-    /** Counts this node's flows that the peer's Weir version cannot store. Empty until all flows have been sent. */
+    /**
+     * Counts this node's flows that the peer cannot take over, for example because the peer runs an older Weir version.
+     * Returns empty if this node has not finished its initial sync to the peer.
+     */
     Optional<Long> unheld(NodeId peer) {
         return Optional.ofNullable(outgoing.get(peer))
                 .filter(OutgoingStream::hasSentAll)

@@ -36,7 +36,8 @@ final class FlowFingerprint {
                         flow.vip().address())
                 & ~REST;
         Endpoint target = flow.target();
-        // Include the identity. Without it, a bucket's XOR checksum would not change if two flows swapped targets.
+        // A bucket's checksum is the XOR of its flows' hashes. If the target were hashed alone, two flows could swap
+        // targets without changing that checksum. So also mix in "identity", the hash of protocol, client and VIP.
         long destination =
                 mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
         long both = identity | destination;

@@ -8,13 +8,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Tracks which nodes, including this one, forward each flow. The code that receives a peer's flows uses it to handle
- * flows that several nodes claim.
+ * Tracks which nodes, including this one, forward each flow. The code that receives a peer's flows uses this record to
+ * handle a flow that several nodes forward.
  *
  * @param own this node's flow table
- * @param carried the hashes of this node's flows
- * @param givenUp receives each flow that this node gives up to a peer
- * @param sendOpened sends a flow to a peer as an open event
+ * @param carried an index of the flows that this node forwards
+ * @param givenUp called when a peer takes over one of this node's flows
+ * @param sendOpened tells a peer that a flow is open on this node
  */
 record FlowOwners(
         OwnFlows own,
@@ -34,7 +34,7 @@ record FlowOwners(
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Looks up this node's own version of the flow, and returns whether the peer supports its {@link FlowKind}. */
+    /** Whether the peer supports the features, such as source NAT, with which this node forwards the flow. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }

@@ -50,7 +50,10 @@ final class IncomingStream {
     long repairs;
     long restarts;
 
-    /** A frame count that grows while the peer is preparing or sending its initial sync. */
+    /**
+     * Counts the peer's frames that show progress of the initial sync. These are the frames of the sync itself, and the
+     * HELLO frames that the peer repeats while it prepares the sync.
+     */
     long progress;
 
     IncomingStream(NodeId owner, Shadows shadows, FlowOwners owners, Consumer<FlowFrame.Answer> answers, long now) {
@@ -124,7 +127,9 @@ final class IncomingStream {
             return;
         }
         if (state == State.LOST || state == State.SILENT) {
-            sendRestartRequest(frame.stream(), now); // a SILENT peer may have re-enabled replication
+            // This node follows no stream of the peer, so ask the peer to start a new one. SILENT means that the peer
+            // had disabled replication, but this frame suggests that it is enabled again.
+            sendRestartRequest(frame.stream(), now);
             return;
         }
         if (frame.stream() != stream) {

@@ -12,24 +12,18 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Takes over (claims) the flows of a node that is gone, called the owner. The remaining nodes divide the flows by
- * rendezvous hashing, and each claims its share. A dead owner's flows are claimed at once. An owner that shut down
- * cleanly, or was missing when this process started, may still be forwarding or may return. Its flows are therefore
- * claimed only after the delay {@link Replication#ABSENCE}.
+ * Takes over the flows of a node that is gone, called the owner. This happens in two steps:
+ * <ol>
+ * <li>The remaining nodes divide the flows by rendezvous hashing, and each node takes over its share. If another node
+ *     then dies, the flows are divided again.
+ * <li>After the delay {@link Replication#ABSENCE}, each node takes over all flows that are left. So no flow is lost,
+ *     even if the nodes had different views of the cluster. This step repeats at the same interval until no flow is
+ *     left, at most 20 times.
+ * </ol>
  *
- * <p>After a further wait, each node claims all flows that nobody has claimed. That way, no flow is lost even if the
- * nodes had different views of the cluster.
- *
- * <pre>
- * state               event                        next      action
- * none, ABSENT        owner is dead                SHARED    claims this node's share
- * none                owner left, or is missing
- *                     when this process starts     ABSENT
- * ABSENT              ABSENCE has passed           SHARED    claims this node's share
- * SHARED              another node is dead         SHARED    claims this node's share again, which has grown
- * SHARED              ABSENCE has passed           SHARED    claims all; ends when nothing is left or after 20 attempts
- * any                 owner is back                none
- * </pre>
+ * <p>If the owner is dead, step 1 runs at once. An owner that shut down cleanly, or was missing when this process
+ * started, may still be forwarding or may return. For such an owner, step 1 also waits for {@link Replication#ABSENCE}.
+ * If the owner returns, the remaining steps are cancelled.
  */
 final class OrphanedFlows {
 
@@ -69,7 +63,9 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                claim(other, survivors); // the dead node had a share of the flows of "other", so divide them again
+                // The node "other" went away earlier, and its flows were divided among the remaining nodes. The node
+                // that has just died may not have taken over its share yet, so divide the flows again.
+                claim(other, survivors);
             }
         });
     }

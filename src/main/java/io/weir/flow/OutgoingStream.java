@@ -6,17 +6,21 @@ import java.util.BitSet;
 import java.util.Deque;
 
 /**
- * Sends this node's flows to one peer. Times are in nanoseconds, and no method blocks. A "scan" reads the flow table.
- * Flows are grouped into hash buckets, and the peer requests the buckets whose checksums differ from its own.
+ * Sends this node's flows to one peer. Times are in nanoseconds, and no method blocks. A stream has these states:
+ * <ul>
+ * <li>HELLO_SENT: waits for the peer to acknowledge the HELLO frame.
+ * <li>WAITING: waits for the next scan of this node's flow table.
+ * <li>SYNCING: the scan sends all flows. The stream then becomes LIVE.
+ * <li>LIVE: sends flow events, such as the opening or closing of a flow.
+ * <li>REPAIRING: a later scan resends some flows. The stream then becomes LIVE again. Flows are grouped into hash
+ *     buckets, and the peer requests the buckets whose checksums differ from its own.
+ * </ul>
  *
- * <pre>
- * HELLO_SENT  ── HELLO acknowledged ──▶ WAITING ── a scan begins ──▶ SYNCING ── the scan ends ──▶ LIVE
- * LIVE        ── a scan begins, and the peer has requested buckets ──▶ REPAIRING ── the scan ends ──▶ LIVE
- * any         ── the queue is full, an event was lost, or the peer requests it ──▶ HELLO_SENT, in a new stream
- * </pre>
+ * <p>A new stream starts in HELLO_SENT if the send queue is full, if a flow event was lost, or if the peer requests a
+ * restart.
  *
- * From SYNCING on, flow events are sent in order. A flow may be sent twice, once by the scan and once as an event. The
- * last message always has the current state, because the scan queues each flow before any later event for it.
+ * <p>Flow events are also sent during a scan, so the peer may receive a flow from both the scan and an event. The scan
+ * and the events share one ordered queue, so outdated data from the scan never overwrites a later event.
  */
 final class OutgoingStream {
 
@@ -154,8 +158,9 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // Start a new frame if this one is old. The peer adds the frame's age to the age of each flow in it, so a flow
-        // that joins the frame late would appear too old.
+        // A frame has one timestamp, which is the time when its first flow was added. The peer adds the time since then
+        // to the age of every flow in the frame. A flow that is added 1 s late would thus appear 1 s too old. So start
+        // a new frame if the current one is old.
         if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }

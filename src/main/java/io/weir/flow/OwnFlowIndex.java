@@ -101,7 +101,7 @@ final class OwnFlowIndex {
         return new View(peer.holds());
     }
 
-    /** The subset of this node's flows that one peer's version supports. Only these flows are sent to that peer. */
+    /** The subset of this node's flows that is sent to one peer. It omits flows that need a feature the peer lacks. */
     final class View {
 
         private final FlowKind holds;
@@ -125,7 +125,9 @@ final class OwnFlowIndex {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** Counts the flows opened since this process started, leaving out those that the peer does not support. */
+        /**
+         * Counts the flows opened since this process started. Includes only the kinds of flow that are in this view.
+         */
         long openings() {
             return Arrays.stream(opened, 0, holds.ordinal() + 1).sum();
         }

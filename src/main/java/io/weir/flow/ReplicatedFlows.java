@@ -20,17 +20,20 @@ import java.util.function.Predicate;
  * Tracks the flows that one peer ({@code owner}) reports, and stores replicas of them in this node's kernel. The code
  * calls a replica a "shadow". Times are in nanoseconds.
  *
- * <p>Two nodes may both forward the same flow. They then compare how long the flow has been idle on each node, in whole
- * seconds, and repeat this at growing intervals. A node gives the flow up once its idle time is longer by
- * {@link #MARGIN}. If the peer closes a flow that this node still forwards, this node resends the flow to the peer.
+ * <p>This node and the peer may both forward the same flow. The node that no longer sees the flow's packets then gives
+ * the flow up (see {@link #MARGIN}). If the peer closes a flow that this node still forwards, this node resends the
+ * flow to the peer.
  *
- * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table. The
- * number of hashes is limited to twice the table's capacity. A peer that exceeds this limit counts as out of sync. Its
- * remaining flows are not requested until it has fewer flows.
+ * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table.
+ * {@link #CAPACITY_FACTOR} limits the number of hashes.
  */
 final class ReplicatedFlows {
 
-    /** If both nodes forward a flow, this node gives it up once its own idle time exceeds the peer's by this much. */
+    /**
+     * Decides which node keeps a flow that both this node and the peer forward. This node gives the flow up if the peer
+     * has seen a packet at least this much later than this node has. The nodes compare their idle times in whole
+     * seconds, and repeat the comparison at growing intervals.
+     */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
@@ -41,7 +44,10 @@ final class ReplicatedFlows {
      */
     private static final int FREE_PART = 16;
 
-    /** The maximum number of flow hashes to keep for a peer, as a multiple of the replica table's capacity. */
+    /**
+     * The maximum number of flow hashes to keep for a peer, as a multiple of the replica table's capacity. A peer with
+     * more flows counts as out of sync. This node does not request the missing flows until the peer has fewer flows.
+     */
     private static final int CAPACITY_FACTOR = 2;
 
     /** Replicated flows are reassigned to another peer in batches of this size, because there may be millions. */
@@ -161,8 +167,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend a flow, if this peer has reported it. When two peers report the same addresses and
-     * ports, the kernel keeps only one replica. So the replica from this peer may have been overwritten.
+     * Asks the peer to resend a flow, because the flow's replica may have been overwritten. That happens when another
+     * peer reports the same addresses and ports. Does nothing if {@code owner} has not reported the flow.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -272,8 +278,9 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies a FIN or RST that was reported just before the flow's close event, {@code changes[index]}. {@link #apply}
-     * uses only a flow's last change, so this node would otherwise miss the flag and keep its own flow open.
+     * Applies the FIN or RST of a flow that the peer has closed, but that this node also forwards. A batch can have two
+     * changes for the flow: first the FIN or RST, and then the close event at {@code index}. {@link #apply} uses only
+     * the last change. Without the FIN or RST, the flow would stay open in this node's flow table.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -341,8 +348,9 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // kept() lists the flows that both nodes forward. Request them again later, to decide which node gives them up.
-        // Skip the flows that the peer's Weir version cannot store as replicas. The peer would never give those up.
+        // Both this node and the peer forward the flows in kept(). Ask the peer to resend them later, so that the nodes
+        // can decide again who keeps each flow. A node gives a flow up by turning it into a replica. So skip the flows
+        // that the peer cannot store as replicas, because the peer would never give them up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -14,15 +14,18 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Stores replicas of a peer's flows. The table may already have a flow with the same addresses and ports. If the
-     * two flows differ in target or TCP sequence offset, they are different connections, and the newer one is kept.
-     *
-     * <p>Otherwise they are the same connection. An existing replica is replaced, even if another peer owns it. A flow
-     * that this node forwards itself becomes a replica, except in these cases:
-     * <ul>
-     * <li>This node's last packet is under two seconds old, or is newer than the peer's last packet.
-     * <li>The peer reports the flow as open, but here it is closing (full NAT) or the client has closed it (DSR).
-     * </ul>
+     * Stores replicas of a peer's flows. This node may already have an entry with the same addresses and ports as one
+     * of the flows. The first rule that matches then applies:
+     * <ol>
+     * <li>The entry has a different target or TCP sequence offset. It is another connection, and the newer connection
+     *     is kept.
+     * <li>The entry is a replica. It is replaced, even if it belongs to another peer.
+     * <li>This node's last packet of the flow is under two seconds old, or is newer than the peer's last packet. This
+     *     node keeps forwarding the flow.
+     * <li>The peer reports the flow as open, but here it is closing (full NAT) or the client has closed it (DSR). This
+     *     node keeps forwarding the flow.
+     * <li>In all other cases, the peer takes the flow over, and this node's entry becomes a replica.
+     * </ol>
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 

@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * A delay is normally added to the age of a replicated flow. Delays below this value may be ignored, to avoid
-     * copying the flow record. The error is harmless: the data path compares ages with a tolerance of 500 ms.
+     * Delays below this value may be ignored. Correcting a flow's age for a delay costs a copy of the flow record. An
+     * error this small is harmless, because the data path compares ages with a tolerance of 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

@@ -8,31 +8,33 @@ import java.util.Map;
 import java.util.RandomAccess;
 
 /**
- * An immutable list that carries extra values, called notes. Records of the public API use notes to add fields.
+ * An immutable list with extra values attached to it. These values are called notes.
  *
- * <p>Adding a component to a released record would break record patterns in users' programs. Java records cannot have
- * other instance fields. So a field that is added later (a "hidden field") is stored as a note of one of the record's
- * lists:
- * <ul>
- * <li>{@link Proxy}: its list of SNI routes carries its options
- * <li>{@link Listen}: its list of interfaces carries the additional VIPs and {@code isLocal}
- * <li>{@link Group}: its list of targets carries the targets' options
- * <li>{@link HealthCheck}: its list of expected HTTP statuses carries its options
- * <li>{@link Cluster} and {@link Settings}: the list of cluster seeds carries the newer settings
- * <li>{@link BgpStatus}: its list of VIPs carries the source prefixes
- * <li>{@code Probe}: the check's list of expected HTTP statuses carries the proxy
- * <li>{@code Connections.Page}: its list of connections carries their source addresses after NAT
- * <li>{@code Snapshot}: each list of a group's targets carries those that are backups by their SRV priority
- * </ul>
+ * <p>Notes let Weir add a field to a record of the public API. A new record component would break the record patterns
+ * in users' programs, and Java records cannot have other instance fields. So the record attaches the new field (a
+ * "hidden field") as a note to a list that it already has. The list need not be related to the field.
  *
- * <p>Calling such a record's constructor with a different list loses the hidden fields, so copy it only with its {@code
- * with} methods. {@code HiddenFieldsTest} enforces this. A note holds only values of the Java API, never internal data.
- * The list's {@code equals} ignores notes, so each record compares them itself.
+ * <pre>
+ * record              list                        hidden fields
+ * Proxy               SNI routes                  the proxy's options
+ * Listen              interfaces                  the additional VIPs, and isLocal
+ * Group               targets                     the targets' options, and which targets are optional
+ * HealthCheck         expected HTTP statuses      the check's options
+ * Cluster, Settings   cluster seeds               the settings added after the first release
+ * BgpStatus           VIPs                        the prefixes of the source NAT addresses
+ * Probe               expected HTTP statuses      the proxy
+ * Connections.Page    connections                 the source addresses after NAT
+ * Snapshot            a group's targets           which targets are backups because of their SRV priority
+ * </pre>
+ *
+ * <p>Copy such a record only with its {@code with} methods, because calling its constructor with a different list loses
+ * the hidden fields. {@code HiddenFieldsTest} enforces this. The list's {@code equals} ignores notes, so each record
+ * compares its notes itself. A note holds only values of the Java API, never internal data.
  */
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The extra values attached to this list. The map key of each value is the default value for its kind. */
+    /** The attached values. Each is stored under its default value: a CheckOptions has the key CheckOptions.NONE. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -41,10 +43,12 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Attaches the extra value {@code note} to a list. Replaces an attached value of the same kind, and keeps all other
-     * attached values.
+     * Returns the list with the extra value {@code note} attached. For example,
+     * {@code of(codes, options, CheckOptions.NONE)} attaches {@code options}, and {@code note(list, CheckOptions.NONE)}
+     * reads them back.
      *
-     * @param none the default value for this kind of note. It also serves as the key that identifies the kind
+     * @param none the key under which the value is stored, and also the default if no value is stored. An earlier value
+     *     with this key is replaced. Values with other keys are kept
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
@@ -66,7 +70,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    @SuppressWarnings("unchecked") // a note has the same type as its default value
+    /** Returns the value that is attached to the list under the key {@code none}, which is also the default result. */
+    @SuppressWarnings("unchecked") // of() gives each value the same type as its key
     public static <N> N note(List<?> list, N none) {
         return list instanceof AnnotatedList<?> annotated ? (N) annotated.notes.getOrDefault(none, none) : none;
     }

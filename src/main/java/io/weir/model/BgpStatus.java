@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions. A source prefix covers source NAT
- * addresses. To keep the record's components unchanged, {@code vips} carries these prefixes: see {@link AnnotatedList}.
+ * A node's BGP sessions, and the routes that the node announces. The routes cover its VIPs and its source NAT
+ * addresses. {@link #sources} returns the routes for the source NAT addresses.
  *
  * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */
@@ -19,6 +19,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         return new BgpStatus(AnnotatedList.of(vips, List.copyOf(sources), List.of()), sessions, trouble);
     }
 
+    /** Returns the routes for source NAT addresses. An {@link AnnotatedList} stores them with {@code vips}. */
     public List<Source> sources() {
         return AnnotatedList.note(vips, List.of());
     }

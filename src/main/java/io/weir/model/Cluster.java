@@ -144,7 +144,10 @@ public record Cluster(
         }
     }
 
-    /** Whether the bind address is configured or detected. The {@link AnnotatedList} of seeds carries this value. */
+    /**
+     * Whether the bind address is configured or detected. A new record component would break the public API, so this
+     * value is attached to the unrelated list {@code seeds} (see {@link AnnotatedList}).
+     */
     private enum Binding {
         AS_WRITTEN,
         AUTO

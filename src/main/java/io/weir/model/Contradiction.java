@@ -75,7 +75,7 @@ public sealed interface Contradiction {
     record NoPort(int proxy, Destination target, Why why) implements Contradiction {
 
         public enum Why {
-            /** The listener has one port. A target may omit its port only if the listener has several. */
+            /** The target omits its port, which is allowed only if the listener has several ports. */
             ONE_LISTENER_PORT,
             /** The target's health check needs a port. */
             CHECKED

@@ -57,7 +57,7 @@ public record Group(List<Target> targets) {
         return new Group(AnnotatedList.of(targets, own, Set.of()));
     }
 
-    /** Returns a copy with a new target list. Targets that are in both lists keep their options and optional flag. */
+    /** Returns a copy with a new target list. Targets that remain keep their settings, including {@link #optional}. */
     public Group withTargets(List<Target> others) {
         Map<Destination, TargetOptions> kept = new HashMap<>(options());
         kept.keySet().retainAll(others.stream().map(Target::destination).collect(Collectors.toSet()));

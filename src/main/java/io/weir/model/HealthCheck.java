@@ -91,8 +91,9 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. The copy keeps this check's {@link #options()}, unless {@code
-     * codes} is an {@link AnnotatedList}, which carries its own options.
+     * Returns a copy with new expected HTTP statuses. A check's {@link #options()} are stored with its list of statuses
+     * (see {@link AnnotatedList}). If {@code codes} is a plain list, the copy keeps this check's options. If
+     * {@code codes} is an AnnotatedList, the copy gets the options that are stored with {@code codes}.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

@@ -21,7 +21,10 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes for a target's own health check, which a reload writes out as text with all its defaults. */
+    /**
+     * The heap bytes for a target that has its own health check. A reload converts each such check to text, including
+     * all default values, and that text needs heap too.
+     */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */

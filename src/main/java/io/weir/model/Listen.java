@@ -43,7 +43,10 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Extra fields, stored inside the interface list because new record components would break the public API. */
+    /**
+     * The fields that were added after the first release. New record components would break the public API, so these
+     * fields are attached to the list {@code interfaces}. {@link AnnotatedList} explains how.
+     */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }

@@ -168,8 +168,9 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is unset, it translates
-     * only when the default group has no target in the address family of some VIP. A host name counts for both.
+     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is unset, the proxy
+     * translates only if a VIP needs it. For example, an IPv6 VIP needs translation if the default group has only IPv4
+     * targets. A target given by host name counts as both IPv4 and IPv6.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT
@@ -208,7 +209,7 @@ public record Proxy(
         return listen.hasPorts() && targets().anyMatch(Rules::omitsPort);
     }
 
-    /** Returns the host names that are used as targets or as the client addresses of source routes. */
+    /** Returns the proxy's host names: those of targets, and those that routes use to match a client's address. */
     public Stream<String> hosts() {
         return withSourceHosts(names());
     }

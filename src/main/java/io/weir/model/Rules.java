@@ -41,8 +41,8 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before returns the last valid version of a proxy. The unchanged parts of a proxy are checked only for
-     *     conflicts with other proxies
+     * @param before returns the last valid version of a proxy, which lets this method skip work. Parts that have not
+     *     changed since that version are known to be valid, and are checked only for conflicts with other proxies
      */
     public static void check(
             List<Proxy> proxies,
@@ -237,7 +237,10 @@ public final class Rules {
                         || endpoint.address().family() == clients);
     }
 
-    /** Returns the sum of weights that may be mistyped percentages: those of a small group, if the sum is not 100. */
+    /**
+     * Detects weights that may be mistyped percentages, such as 50, 30 and 10. Returns their sum if it is not 100 and
+     * there are 2 to {@link Group#MAX_PERCENT_TARGETS} weights.
+     */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;

@@ -148,8 +148,9 @@ public record Settings(
     }
 
     /**
-     * The settings that were added after the first release. They cannot be components of the public record, because
-     * that would break users' code. Instead, the list of cluster seeds carries them (see {@link AnnotatedList}).
+     * The settings that were added after the first release. New components in the public record would break users'
+     * code, and a record cannot have other fields. As a workaround, {@link AnnotatedList} attaches these settings to a
+     * list that the record already contains. That list is the cluster's seeds, although it is unrelated to them.
      */
     private record Hidden(
             List<IpAddress> sourceAddresses,

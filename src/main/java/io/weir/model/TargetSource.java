@@ -35,7 +35,10 @@ public record TargetSource(Kind kind, String location) {
         }
     }
 
-    /** @throws IllegalArgumentException if the source's text would look like a host name with a port */
+    /**
+     * @throws IllegalArgumentException if the location looks like a port. A file named "80" would be written as
+     *     {@code file:80}, which means port 80 of the host "file"
+     */
     public TargetSource {
         if (isPort(location)) {
             throw new IllegalArgumentException("'" + location + "' looks like a port");
@@ -63,7 +66,7 @@ public record TargetSource(Kind kind, String location) {
                 : Optional.empty();
     }
 
-    /** Returns the source that a destination stands for; empty for an address or a host name. */
+    /** Decodes a source that {@link #destination} has encoded. Returns empty for an ordinary address or host name. */
     public static Optional<TargetSource> of(Destination destination) {
         return destination instanceof Destination.Named named ? parse(named.host()) : Optional.empty();
     }
@@ -80,7 +83,7 @@ public record TargetSource(Kind kind, String location) {
     }
 
     /**
-     * Returns the destination of a {@link Target} that stands for all targets of this source.
+     * Encodes this source as a destination, so that a {@link Group} can list the source like a single target.
      *
      * @param refresh the time between two lookups of the SRV records, and of the host names that the source lists
      */

@@ -20,8 +20,9 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Returns the newer of two entries for the same client. The result gets the later of the two expiry times in two
-     * cases: both entries have the same server address, or an operator has cleared the newer entry.
+     * Merges two entries for the same client. The newer entry determines the server and the age. It normally determines
+     * the expiry time too. But the later of the two expiry times applies if both entries have the same server address,
+     * or if the newer entry has no server because an operator has cleared it.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A text file in which Weir stores state for its next start, for other commands or for scripts. The file is replaced
- * atomically, and is read only if no untrusted user can have written it (see {@link OwnFiles}).
+ * atomically. Weir refuses to read the file if an untrusted user could have written it (see {@link OwnFiles}).
  */
 public final class LineFile {
 

@@ -140,7 +140,8 @@ public final class Neighbours implements AutoCloseable {
             if (unresolved.errno() != Errno.EINVAL) {
                 throw unresolved;
             }
-            // An entry without a MAC address cannot become stale, so remove it.
+            // The call above marks the entry as stale, so that it expires. The kernel refuses that for an entry without
+            // a MAC address, so delete the entry instead.
             socket.change("removing a neighbour", RTM_DELNEIGH, 0, entry(interfaceIndex, address, 0, 0, protocol));
         }
     }

@@ -14,9 +14,10 @@ import java.util.stream.Stream;
  * host route to the node that opened the connection. If that node is gone, the reply follows the network route to any
  * other node, which has a replica of the connection.
  *
- * <p>If a target runs on a node, the router can send the target's replies back to that node while a peer is down. The
- * node forwards these replies but does not trust them. It then misses the target's FIN, and a connection with a PROXY
- * header can stall.
+ * <p>There is a limitation if a target runs on a node. While a peer is down, the router can send the target's replies
+ * back to the target's own node. The replies then arrive on an interface that does not lead to the target, so they look
+ * forged. The node forwards them, but does not update the connection's state, and so misses the target's FIN. The
+ * handling of PROXY headers depends on that state, so a connection with a PROXY header can stall.
  */
 public final class SourcePrefixes {
 

@@ -45,7 +45,10 @@ public final class ConnectionResets {
     /** How many connections each failed or removed target had at the last check. An increase triggers another reset. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The failed targets that, at the previous check, still got new connections because no target was healthy. */
+    /**
+     * The failed targets that were still getting new connections when {@link #resetFailed} last ran. Weir uses failed
+     * targets as a last resort if no target is healthy.
+     */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -89,8 +92,9 @@ public final class ConnectionResets {
         serving.keySet().stream()
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
-        // Reset a target's connections when it fails, and again if it gains connections later. If no target is healthy,
-        // failed targets get new connections as a last resort. Their repeated reset waits until they stop getting any.
+        // Reset a target's connections when the target fails, and again whenever it gains connections. The exception is
+        // a failed target that gets new connections as a last resort, because no target is healthy. Those new
+        // connections are reset only when the target stops being a last resort.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)

@@ -52,8 +52,9 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // The engine tracks whether a target is unhealthy because of a fault on this host. Correct that flag if it is
-        // out of date: the cause may have changed, and the flag does not survive a restart.
+        // The engine's localFaults() lists the targets that are unhealthy only because this host has no route or link
+        // to them. Report the failure again if that list is wrong about this target. The cause of the failure may have
+        // changed, or a restart may have cleared the list.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

@@ -111,7 +111,10 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Sets the target host names to resolve periodically. Also caches the addresses of hosts in source routes. */
+    /**
+     * Sets the host names of targets, which are then resolved periodically. A route may also use a host name to match a
+     * client's address. The addresses of those names are only saved in the cache file.
+     */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Map<String, Duration> hosts = refreshIntervals(
                 proxies.stream().flatMap(status -> status.proxy().names()));
@@ -189,7 +192,11 @@ final class NameLookups implements AutoCloseable {
         return remembered;
     }
 
-    /** Returns a host name's addresses. If {@code host} is a {@link TargetSource}, loads it and returns no address. */
+    /**
+     * Returns a host name's addresses. {@code host} may instead name SRV records or a target file, as in
+     * {@code srv:_pg._tcp.example.com}. The result is then empty, because service discovery loads those targets and
+     * reports them to the engine itself.
+     */
     List<IpAddress> resolve(String host) {
         if (TargetSource.parse(host).isPresent()) {
             discovery.load(List.of(host));

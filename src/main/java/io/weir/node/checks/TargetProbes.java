@@ -219,7 +219,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.results.subscribe(capacity);
     }
 
-    /** Runs a query about a target. If the result is empty, the target may be new, so calls update() and retries. */
+    /** Runs a query about a target. If the result is empty, calls update() to pick up new targets, and retries. */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {
             update();

@@ -5,8 +5,10 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Decides which call of the address hook comes next, and when. One schedule covers one list of addresses while this
- * node is the master. Times are in milliseconds.
+ * Decides when to call the address hook. The hook is the operator's program that routes addresses to this host, for
+ * example through a cloud API. It has two commands: {@code status} succeeds if the addresses are routed to this host,
+ * and {@code take} routes them here. One schedule covers one list of addresses while this node is the master. Times are
+ * in milliseconds.
  *
  * <pre>
  * call     result    next call
@@ -16,10 +18,11 @@ import java.util.Optional;
  * take     any       status, after a pause
  * </pre>
  *
- * The pause doubles from 1 s to 10 s. The early checks of a new master undo a {@code take} that the previous master
- * still had in flight. The periodic checks bring the addresses back from the loser of a split brain. The pause never
- * shrinks again, except to verify a {@code take} once, so neither a failing API nor two competing masters exhaust the
- * API's rate limit.
+ * <p>The pause starts at 1 s, because a late {@code take} of the previous master may still move the addresses away. The
+ * pause then doubles up to 10 s. The calls never stop, because a split brain can also move the addresses away.
+ *
+ * <p>The pause stays long, so that neither a failing API nor two competing masters exhaust the API's rate limit. The
+ * only exception is a single short pause to verify a {@code take}.
  */
 final class HookSchedule {
 
@@ -30,7 +33,7 @@ final class HookSchedule {
         STATUS,
         TAKE;
 
-        /** The first argument of the hook. */
+        /** Returns the command to pass to the hook program as its first argument: "status" or "take". */
         String word() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -40,7 +43,7 @@ final class HookSchedule {
     private long dueAt;
     private long pauseMs = FIRST_PAUSE_MS;
 
-    /** The number of {@code take} calls since {@code status} last succeeded. */
+    /** How often the hook was told to take the addresses since it last confirmed that they are routed here. */
     private int takes;
 
     private boolean hasTakeFailed;
@@ -54,7 +57,10 @@ final class HookSchedule {
         return Optional.of(next).filter(_ -> now >= dueAt);
     }
 
-    /** Returns the hook's current error. Before any {@code take}, a {@code status} that exits with an error is normal. */
+    /**
+     * Returns the hook's current error. It is no error if the hook reports that the addresses are routed elsewhere
+     * before this node has tried to take them.
+     */
     Optional<String> failure() {
         return failure;
     }

@@ -66,7 +66,8 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> all = roles.get().values();
-        // Trust a role that an earlier Weir process stored only while keepalived runs, since it may have been killed.
+        // A role from before this process started may be stale, because keepalived may have been killed since then. So
+        // count such a role only if keepalived is running now.
         long masters = all.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
                 .count();

@@ -42,7 +42,10 @@ import java.util.stream.Collectors;
  */
 public final class Discovery implements AutoCloseable {
 
-    /** The polling interval. A change takes up to two intervals, because a file is read only once it is stable. */
+    /**
+     * The polling interval. A changed file may be half written, so Weir normally waits until the next poll finds no
+     * further change. A change can therefore take two intervals to be noticed.
+     */
     private static final Duration POLL = Duration.ofMillis(200);
 
     /** How long a poll waits for the sources to be read. A later poll collects the results of slower reads. */
@@ -51,7 +54,10 @@ public final class Discovery implements AutoCloseable {
     /** How long {@link #load} waits for the sources to be read, and then again for their host names to resolve. */
     private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
-    /** How long an unused source stays watched, because a pending configuration change may be about to add it. */
+    /**
+     * How long a target file or SRV name stays watched although the running configuration does not use it. Watching
+     * starts while a configuration change is being prepared, and must last until that change is applied.
+     */
     private static final Duration UNUSED = Duration.ofMinutes(1);
 
     private final Consumer<Event.Discovered> engine;
@@ -79,7 +85,7 @@ public final class Discovery implements AutoCloseable {
 
     /**
      * @param configuration the node's configuration file. Relative paths start at its directory
-     * @param store the file that keeps the lists for the next start
+     * @param store the file in which the discovered targets are saved for the next start
      * @param clock the time in milliseconds
      */
     public Discovery(
@@ -198,7 +204,10 @@ public final class Discovery implements AutoCloseable {
                 .join();
     }
 
-    /** Starts watching the sources. Returns the new or unused sources among them, after starting to read each. */
+    /**
+     * Starts watching the sources. A source is read at once, unless it is already both watched and part of the running
+     * configuration. Returns the sources that are read at once.
+     */
     private synchronized List<WatchedSource> watch(List<TargetSource> sources) {
         if (!isStarted && !isClosed) {
             isStarted = true;

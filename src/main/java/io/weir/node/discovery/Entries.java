@@ -43,7 +43,11 @@ final class Entries {
                 .toList();
     }
 
-    /** @param before the current addresses of each host name */
+    /**
+     * Converts SRV records to entries.
+     *
+     * @param before the addresses that each host name had before this DNS answer
+     */
     static List<Entry> ofServices(List<Service> services, Map<String, List<IpAddress>> before) {
         List<Entry> entries = new ArrayList<>();
         int tier = 0;
@@ -53,8 +57,9 @@ final class Entries {
             int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // A DNS server may omit A or AAAA records from the additional section. If a known address family is
-                // missing there, ignore the section so that the host name is looked up.
+                // The additional section of a DNS answer may be incomplete. For example, it may have only A records for
+                // a host that had IPv6 addresses before. In that case, leave the entry without addresses. Such an entry
+                // gets its addresses from a separate lookup of the host name.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(before.getOrDefault(service.host(), List.of())));
                 entries.add(new Entry(

@@ -37,9 +37,10 @@ import org.slf4j.LoggerFactory;
 final class WatchedSource {
 
     /**
-     * How long a removed target stays drained, in case service discovery drops a server only while it restarts.
+     * How long Weir remembers a target that the source no longer lists. A server may vanish from the source while it
+     * restarts. If the server was drained and returns within this time, it is still drained.
      *
-     * <p>The drains of removed targets do not survive a restart of Weir.
+     * <p>A restart of Weir forgets the drains of these unlisted targets.
      */
     static final long FORMER_MS = Duration.ofMinutes(15).toMillis();
 
@@ -143,7 +144,8 @@ final class WatchedSource {
         List<Member> known = members();
         Supplier<Set<Integer>> ports =
                 () -> known.stream().map(member -> member.endpoint().port()).collect(Collectors.toSet());
-        // Queue an urgent read after any running read, because the running one may skip a newly written file.
+        // A regular poll skips a file that has just changed, because the file may be half written. An urgent poll must
+        // read the file anyway. So it cannot reuse the result of a running poll, and is queued after that poll.
         return running.orElseGet(() -> CompletableFuture.completedFuture(new Reading.Skipped()))
                 .thenApplyAsync(_ -> polled.poll(isUrgent, isDue, ports), fileReader);
     }
@@ -234,8 +236,9 @@ final class WatchedSource {
     }
 
     /**
-     * Whether a changed target list must wait until its new host names resolve. Applying it early would send all
-     * clients to a backup or to the first name that resolves. It would also briefly remove a renamed server.
+     * Whether a changed target list must wait until its new host names resolve. An unresolved name contributes no
+     * target, so the list would be incomplete. All clients could then go to a backup target, or to the first name that
+     * resolves. A server that was only renamed would briefly disappear.
      */
     private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
         boolean isPending = names.stream()

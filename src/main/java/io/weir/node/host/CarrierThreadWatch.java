@@ -55,8 +55,9 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // Submit no-op tasks until the JDK starts a carrier. It starts one only if the task queue was empty or becomes
-        // full. The queue is not empty, because the task from check() is still waiting, so we have to fill it.
+        // The JDK starts a carrier in only two cases: a task arrives in an empty queue, or the queue becomes full. The
+        // task from check() is still queued, which rules out the first case. So fill the queue with no-op tasks until a
+        // carrier starts.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

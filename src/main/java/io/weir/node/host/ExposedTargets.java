@@ -70,7 +70,11 @@ public record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Pr
         }
     }
 
-    /** Returns a warning if any target is exposed. {@code paths} has the outgoing interface of each remote target. */
+    /**
+     * Returns a warning if clients can bypass the listeners and reach a target directly, through IP forwarding.
+     *
+     * @param paths the outgoing interface of each remote target
+     */
     public Optional<Finding> of(List<Service> services, Map<Endpoint, String> paths) {
         Set<String> from = new TreeSet<>();
         Set<IpAddress> exposed = new TreeSet<>();

@@ -136,7 +136,12 @@ final class Firewall {
         return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.has(family));
     }
 
-    /** Evaluates a base chain. Its policy applies if no rule decides. Returns {@code wanted} only if it is certain. */
+    /**
+     * Finds out what a base chain does with the packet. The chain's policy applies if no rule decides.
+     *
+     * @param wanted the outcome that the caller wants to prove, ACCEPTED or DROPPED. Some rules cannot be evaluated,
+     *     and this outcome is returned only if those rules cannot change it
+     */
     private Outcome evaluate(JsonNode chain, FirewallPacket packet, Outcome wanted) {
         Outcome outcome = new FirewallWalk(rules, packet, wanted)
                 .through(key(chain, chain.path("name").asText()), 0);

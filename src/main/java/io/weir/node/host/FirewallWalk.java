@@ -96,8 +96,11 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     }
 
     /**
-     * Applies a rule's verdict. Returns empty to continue with the next rule. If it is unknown whether the rule
-     * matches, assumes the worst: a {@code wanted} outcome is skipped, and any other outcome becomes UNSURE.
+     * Applies a rule's verdict. Returns empty to continue with the next rule.
+     *
+     * <p>It may be unknown whether the rule matches. Suppose that the caller wants to prove that the packet is accepted
+     * ({@code wanted} is ACCEPTED). An accept rule that may match proves nothing, so it is skipped. A drop rule that
+     * may match defeats the proof, so the result is UNSURE. The reverse applies if {@code wanted} is DROPPED.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -40,8 +40,9 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Returns an outage for each forwarding sysctl that is off. An outage on a stacked device, such as a macvlan,
-     * leaves the node ready, because the data path forwards most packets before they reach that device.
+     * Reports a problem for each forwarding sysctl that is off. On an attached interface, the problem also makes
+     * {@code GET /ready} fail. On a device stacked on that interface, such as a macvlan, it is only a warning. The data
+     * path forwards most packets before they reach such a device.
      *
      * @param families the address families of the targets on other hosts
      */

@@ -25,8 +25,9 @@ import java.util.stream.Stream;
 /**
  * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
  *
- * <p>It reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale. It finds no
- * VIPs if keepalived is not running and every reported role, if any, is STOP.
+ * <p>It reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale. The result
+ * is empty if VRRP is not in use. That is the case if keepalived is not running, and has either shut down cleanly or
+ * never reported a role.
  */
 public final class HeldVips {
 
@@ -38,8 +39,11 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Returns the VIPs that are assigned to this host, based on the listeners in the pinned BPF maps. If the VIPs are
-     * unknown, the result instead names the VRRP instances in which this host is the master.
+     * Describes the VIPs that this host holds, for messages to the operator. An item normally looks like
+     * "192.0.2.1 on eth0". The VIPs come from the listeners in the pinned BPF maps.
+     *
+     * <p>The maps may be unreadable, or a listener may have no VIP. If no VIP is found for such a reason, each item
+     * names a VRRP instance in which this host is the master, as in "those of VI_1".
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));

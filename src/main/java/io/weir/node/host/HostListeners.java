@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the network interfaces on which each listener receives traffic. Each resulting listener names its interfaces
- * explicitly and has at most one VIP.
+ * Expands the configured listeners for this host. A listener with several VIPs becomes one listener per VIP. A listener
+ * without configured interfaces gets the interfaces on which it receives traffic.
  */
 public final class HostListeners {
     private HostListeners() {}
@@ -51,8 +51,9 @@ public final class HostListeners {
     }
 
     /**
-     * Undoes the split by VIP ({@link #resolved}) for proxies that translate between IPv4 and IPv6. Such a proxy must
-     * be checked as a whole, because it can use one VIP as the NAT source address for the clients of another VIP.
+     * {@link #resolved} splits a proxy into one proxy per VIP. This method joins the parts again if the proxy
+     * translates between IPv4 and IPv6. Checking such a proxy needs all of its VIPs. For example, its IPv4 VIP can be
+     * the NAT source address for the clients of its IPv6 VIP.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         return resolved

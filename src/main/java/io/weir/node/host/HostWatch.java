@@ -27,8 +27,9 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to look for new targets and report their interfaces. While a target's interface is unknown, the data
-     * path still translates its replies, but at TC egress instead of at ingress.
+     * How often to look for new targets, and to tell the engine on which interface their replies arrive. A short delay
+     * is harmless. Until the data path is attached to that interface, it translates the replies when they leave this
+     * host (TC egress).
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -143,8 +144,9 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive. For a target on this host, that is "lo". Targets
-     * with a loopback address are omitted, because peers cannot reach them and so have no flows to them.
+     * Returns the interface on which each target's replies arrive. A target on this host is mapped to "lo", because its
+     * replies use lo in flows that this node takes over from a peer. A peer cannot have a flow to this host's
+     * 127.0.0.1, so targets with a loopback address are omitted.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

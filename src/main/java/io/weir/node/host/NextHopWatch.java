@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
  * Keeps the MAC addresses of all next hops resolved: on-link targets, and the gateways to targets and clients. Reads
  * the routes at the start, after changes, and every 15 seconds.
  *
- * <p>A changed MAC address is noticed within half a minute, or within a minute while only the kernel refreshes the
- * entries. Before Linux 5.16, the entries are refreshed only while this process runs.
+ * <p>While this process runs, a changed MAC address is noticed within half a minute. After the process stops, the
+ * kernel keeps refreshing the neighbour entries, and notices a change within a minute. Kernels before Linux 5.16 cannot
+ * do that.
  */
 public final class NextHopWatch implements AutoCloseable {
 

@@ -202,7 +202,9 @@ public final class Obstacles {
     private String firewalldRemedy(RequiredTraffic traffic, String protocol) {
         FirewallPacket packet = traffic.packet().apply(protocol);
         if (packet.to().isPresent()) {
-            // firewalld drops packets that conntrack finds invalid before it applies the rules of any zone.
+            // The dropped packet is a target's reply that the kernel forwards. Conntrack marks it as invalid, and
+            // firewalld drops invalid packets before any zone rule could accept them. So opening a port cannot help.
+            // Instead, the data path must handle the replies before they reach the firewall.
             return "add " + packet.from() + " to :reply-interfaces";
         }
         return firewallCmd(

@@ -69,9 +69,11 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a leftover ready file if no data path is attached. Call this before attaching. Otherwise the script
-     * {@code weir-ready} would find the new BPF links and the old "ready", and report readiness too early. A leftover
-     * file is common: the Debian package starts a node without proxies, and that node writes "ready" at once.
+     * Removes a leftover ready file if no data path is attached. Call this before attaching.
+     *
+     * <p>The script {@code weir-ready} succeeds if the data path is attached and the file says "ready". With a leftover
+     * file, the script would succeed right after attaching, which is too early. Such a file is common, because the
+     * Debian package starts a node without proxies, and that node writes "ready" at once.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

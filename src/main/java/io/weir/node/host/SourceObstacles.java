@@ -31,7 +31,7 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** A VIP that listens on more ports than this has too few left to also serve as a source NAT address. */
+    /** If a proxy listens on more ports than this, its VIP has too few free ports to be a source NAT address. */
     private static final int MAX_PORTS = 32_768;
 
     /** Returns the problems that stop traffic. */
@@ -97,7 +97,10 @@ record SourceObstacles(
                         + " is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 
-    /** Reports a target inside {@code :source-networks}, because BGP would route its packets to the load balancers. */
+    /**
+     * Reports a target whose address is in {@code :source-networks}. These networks are meant for source NAT addresses,
+     * so every load balancer announces them by BGP. Routers would send packets for the target to the load balancers.
+     */
     private Stream<String> targetInSourceNetwork(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> settings.bgp().enabled() && settings.isInSourceNetwork(target.address()))

@@ -52,8 +52,9 @@ public final class SourceUses {
     }
 
     /**
-     * Returns the target's source NAT addresses that this host has on an Ethernet interface. A VRRP backup has none.
-     * The host's default address toward the target is left out.
+     * Returns the addresses that this host can use right now for source NAT toward the target. These are VIPs or
+     * configured source addresses, and they must be assigned to an Ethernet interface. So the result is empty on a VRRP
+     * backup. The source address that the kernel's route to the target would choose does not count.
      */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
@@ -135,7 +136,8 @@ public final class SourceUses {
                 proxy.listen().address().isEmpty() && route.get().network().isPresent()
                         ? Stream.of(asVip, asHost)
                         : Stream.of(vip.isPresent() ? asVip : asHost);
-        // IPv4/IPv6 translation uses the first VIP of the target's family, but only if it is in the target's subnet.
+        // With IPv4/IPv6 translation, the source address is the first VIP of the target's family, if that VIP is in the
+        // target's subnet. Otherwise it is this host's own address.
         boolean isFirstVip = proxy.listen().addresses().stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Finds VIPs that no host holds, by ARP or neighbour discovery. This works without knowing the VRRP master. A VIP is
- * found within a minute after the last host has lost it.
+ * Finds VIPs for which no host answers ARP or neighbour discovery. This works without knowing the VRRP master. A VIP
+ * that disappears from all hosts is detected within a minute.
  */
 public final class UnansweredAddresses {
 

@@ -48,7 +48,10 @@ public final class VipFile {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Builds the file's lines. Ignores the host's /32 and /128 networks, so that master and backup get equal lines. */
+    /**
+     * Builds the file's lines, which must be the same on master and backup. Only the master has the VIPs as /32 or /128
+     * addresses. So such addresses are ignored when looking for the interface whose subnet contains a VIP.
+     */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->

@@ -13,9 +13,12 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Sorts cursors, which identify connections, with little heap memory. Small batches are sorted, stored in native
- * memory, and merged by {@link #take}. When the capacity is reached, the larger half of the cursors is dropped. Add all
- * cursors before taking any. Not thread-safe.
+ * Sorts cursors with little heap memory. A cursor is a connection's sort key: its client, VIP and protocol. Small
+ * batches are sorted, stored in native memory, and merged by {@link #take}. Add all cursors before taking any. Not
+ * thread-safe.
+ *
+ * <p>When the capacity is reached, only the half of the cursors that sort first is kept. The caller gets the dropped
+ * cursors by scanning the flow table again.
  */
 final class SortedCursors implements AutoCloseable {
 
@@ -34,7 +37,10 @@ final class SortedCursors implements AutoCloseable {
     private Queue<Run> runs = new PriorityQueue<>();
     private int size;
 
-    /** New cursors are kept only if they are below this bound. Empty until the capacity is first exceeded. */
+    /**
+     * The last cursor that was kept when this collection overflowed; empty if it has never overflowed. Cursors that
+     * sort after it were dropped, so {@link #add} must drop such cursors too.
+     */
     private Optional<Cursor> bound = Optional.empty();
 
     /** A sorted batch of cursors. {@code head} is the smallest; {@code rest} has the others as bytes. */

@@ -151,7 +151,11 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Reports this host's addresses to flow replication, which takes over the idle flows of any newly added VIP. */
+    /**
+     * Tells flow replication which addresses this host has, so that it notices when a VIP moves here. It then takes
+     * over the VIP's idle connections from the previous node. Active connections move by themselves with their next
+     * packet.
+     */
     public synchronized void networkChanged() {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
                 .filter(address -> !address.isLinkLocal())
@@ -236,7 +240,11 @@ public final class ClusterService implements AutoCloseable {
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }
 
-    /** Keeps the initial sync waiting for as long as {@code unfetched} reports missing configuration revisions. */
+    /**
+     * Keeps a starting node from taking a VIP until it has fetched the cluster's configuration from its peers.
+     *
+     * @param unfetched describes the configuration versions (revisions) that are still missing; empty if none is
+     */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
     }

@@ -24,8 +24,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                 record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
                         .ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed -> {
-                // If Weir itself ended a TCP flow, send the flow's idle time. Peers use that time to distinguish an
-                // idle timeout (:on-idle :reset) from a reset by an operator.
+                // If Weir itself reset a TCP connection, tell the peers how long the connection was idle. A time that
+                // has reached the idle timeout shows that :on-idle :reset was the cause, and not an operator.
                 Optional<Duration> idleIfDeleted =
                         raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP
                                 ? Optional.of(end.idle())

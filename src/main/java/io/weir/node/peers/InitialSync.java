@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a starting node from taking a VIP until it has received its peers' state. The wait also ends if the peers stop
- * sending connections, but never while the node is excluded from the cluster. The node waits only once, even if more
- * peers join later.
+ * Keeps a starting node from taking a VIP until it has received its peers' state, including their connections. The node
+ * gives up waiting if the transfer of connections makes no progress for {@link #STALL_TIMEOUT}. A node that is excluded
+ * from the cluster waits until it is admitted. The node waits only once, even if more peers join later.
  *
- * <p>Older Weir versions do not report that they are still sending connections, so with such a peer the wait can end
- * too early.
+ * <p>Older Weir versions do not report that a transfer is still in progress. With such a peer, the node may give up too
+ * early.
  */
 public final class InitialSync {
 

@@ -20,25 +20,34 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The allow and deny lists whose files have changed on this node. The cluster's configuration stores a copy of each
- * list, so only the node where the operator edits a list needs its file. An outdated file on another node is ignored.
- * If a file is missing, for example on a rebuilt host, the stored copy stays active and the reload succeeds.
+ * The allow and deny lists whose files have changed on this node.
+ *
+ * <p>The cluster's configuration stores a copy of each list. So a list's file is needed only on the node where the
+ * operator edits it. On other nodes:
+ * <ul>
+ * <li>The file may be older than the stored copy. The file is then ignored.
+ * <li>The file may be missing, for example on a rebuilt host. The stored copy stays in use, and the reload succeeds.
+ * </ul>
  *
  * @param changed the new content, by file
- * @param ignored a warning for each changed file that is ignored, and for each loaded file that has disappeared
+ * @param ignored warnings about files that are older than the stored copy, or that this node loaded but no longer has
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An update without changes. Applying it still saves any active list that the cluster's configuration lacks. */
+    /**
+     * An update in which no file has changed. Applying it can still be useful: it copies the lists that this node uses
+     * into the cluster's configuration, if they are missing there.
+     */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * Reads the files of the allow and deny lists, and compares them with the active lists.
+     * Reads the files of the allow and deny lists, and compares them with the lists in use. A file is ignored, even if
+     * it is invalid, when another node has loaded the same list since the file last changed.
      *
-     * @param text the text of the running configuration revision
+     * @param text the cluster's running configuration, which records which node loaded each list, and when
      * @param directory the only directory from which files may be read
      * @param self the name of this node
-     * @throws ConfigException if a file is unreadable or invalid, unless another node has loaded a newer version of it
+     * @throws ConfigException if any other file is unreadable or invalid
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");

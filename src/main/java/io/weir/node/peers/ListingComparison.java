@@ -32,7 +32,11 @@ final class ListingComparison {
 
     record Difference(NodeId peer, String source) {}
 
-    /** A node's recent target lists from one source. Maps each list's hash to the time when the node last had it. */
+    /**
+     * The lists of targets that one node has recently read from one SRV name or target file.
+     *
+     * @param lastSeen for the hash of each list, the last time at which the node had that list
+     */
     private record History(long began, Map<String, Long> lastSeen) {
 
         History(long began) {
@@ -45,9 +49,10 @@ final class ListingComparison {
     }
 
     /**
-     * Records this node's lists, and returns the hashes to send to the peers.
+     * Records the targets that this node has discovered. Returns a hash of each source's targets, to send to the peers.
      *
-     * @param sources the configured sources, each with its refresh interval
+     * @param sources the configured SRV names and target files, each with its refresh interval
+     * @param listings the targets that each of these sources currently lists
      */
     synchronized Map<String, String> update(
             Map<String, Duration> sources, Map<String, Listing> listings, Set<NodeId> living, long now) {

@@ -7,9 +7,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait while its peers hold orphans: connections that were replicated from a node that is now
- * down. The starting node cannot receive an orphan until that node returns or another node takes the orphan over.
- * The peers are polled in the background. Not thread-safe.
+ * Makes a starting node wait while its peers hold orphans. An orphan is a replica of a connection whose owner, the node
+ * that forwarded it, is down. Only an owner sends its connections to other nodes. So the starting node cannot get an
+ * orphan until the owner returns or a peer becomes the new owner.
+ *
+ * <p>The peers are polled in the background. Not thread-safe.
  */
 final class OrphanWait {
 
@@ -21,7 +23,10 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
 
-    /** @param ask asks the peers whether this node must keep waiting, and returns the reason if so; may take seconds */
+    /**
+     * @param ask asks the peers whether they hold connections that this node cannot get yet. If so, it returns a
+     *     message that explains the wait. It may take seconds
+     */
     OrphanWait(Supplier<Optional<String>> ask) {
         this.ask = ask;
     }

@@ -45,8 +45,9 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * Finds a peer that has connections which this node lacks, because they came from a third node that is now dead or
-     * restarting. This node will get them only when the third node returns, or when another node takes them over.
+     * Finds a peer that holds orphans, which are replicas of connections whose owner is dead or restarting. Only an
+     * owner sends its connections to other nodes. So this node lacks these connections until the owner returns or a
+     * peer takes them over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

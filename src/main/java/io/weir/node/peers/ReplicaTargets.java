@@ -18,22 +18,31 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Makes the engine assign an index to the target of each TCP connection that is replicated from a peer. The data path
- * needs that index to take the connection over. The index is missing if this node has not discovered the target yet, or
- * has removed it. A UDP flow needs no index, because it gets another target.
+ * Prepares this node to take over replicated TCP connections whose target it does not know. The target may not be
+ * discovered here yet, or may have been removed. The data path refers to each target by an index into its target map,
+ * so this class asks the engine to assign an index. A UDP flow needs no index, because it gets another target.
  *
- * <p>Without an index, a TCP connection hangs after a failover. No index is assigned if this node lacks the proxy, if
- * the proxy has {@code :on-unhealthy :reset}, if the target has a loopback or link-local address, or if this node
- * already has 15,359 targets. The {@code unprotected} count omits such a connection, but {@code weir standby} detects
- * it.
+ * <p>A target gets no index in these cases, and its TCP connections then hang after a failover:
+ * <ul>
+ * <li>This node lacks the proxy.
+ * <li>The proxy has {@code :on-unhealthy :reset}.
+ * <li>The target has a loopback or link-local address.
+ * <li>This node already has 15,359 targets.
+ * </ul>
+ *
+ * <p>The metric {@code lb_unprotected_connections} does not count such connections. The command {@code weir standby}
+ * does detect them before it moves traffic to a peer.
  *
  * @param replicated filters a set of targets, keeping the targets of replicated connections
  */
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> replicated) {
 
     /**
-     * Requests indices for the unknown targets of replicated flows. Skips proxies with {@code :on-unhealthy :reset},
-     * because taking over such a flow would reset it. Left alone, the flow can continue once its target is discovered.
+     * Asks the engine to add the targets of these replicated flows to the data path's target map.
+     *
+     * <p>Skips proxies with {@code :on-unhealthy :reset}. Such a proxy treats an unknown target as removed, and would
+     * reset the flow right after a takeover. A skipped flow only stalls, and can continue once its target is
+     * discovered.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -47,7 +56,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         report(targets);
     }
 
-    /** Collects the flows' targets. A target without a configured port has one index for all ports, under port 0. */
+    /** Adds the flows' targets to {@code targets}. A target that is configured without a port is added with port 0. */
     private static void addTargets(Proxy proxy, List<FlowRecord> flows, Set<Endpoint> targets) {
         boolean keepsPorts = proxy.hasTargetsWithoutPort();
         for (FlowRecord flow : flows) {
@@ -58,8 +67,9 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Requests a new index for each target that was just freed, but that a replicated flow uses. This happens if the
-     * flow arrives after the scan that found the target unused.
+     * Asks the engine to restore the targets that it has just removed from the data path, if a replicated flow still
+     * uses them. The engine removes a target after it has found no flow to it, but a replica can arrive after that
+     * check.
      */
     void changed(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

@@ -378,7 +378,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         runner.runWith(own);
     }
 
-    /** Returns why this node must not take the VIPs: it has no revision, or it cannot run a peer's revision. */
+    /** Returns why this node must not take the VIPs: it has no cluster configuration yet, or cannot run a peer's. */
     public Optional<String> vipObstacle() {
         Agreement.View seen = view;
         return seen.running().isEmpty()

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves the node's allow and deny lists for the next start, in the format of {@link StoredList}. This file is needed
- * only if no saved configuration revision has the lists: revisions are disabled, or an older Weir version wrote them.
+ * Saves the node's allow and deny lists for the next start, in the format of {@link StoredList}. A node normally
+ * restores the lists from its saved cluster configuration. This file is the fallback if {@code :revisions} is off, or
+ * if an older Weir version saved the configuration without the lists.
  */
 public record StoredClientLists(Path file) {
 

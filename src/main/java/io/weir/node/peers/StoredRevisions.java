@@ -120,9 +120,15 @@ public record StoredRevisions(
     }
 
     /**
-     * Throws if {@code start} is older than the revision that ran last, which {@code record} names. If the record is
-     * missing, throws if a revision newer than {@code start} is damaged, because that revision may have run. If the
-     * record is unreadable, throws if there is no revision to start with.
+     * Throws if the node would start with an older configuration revision than the one that it ran last. If the last
+     * revision is unknown, this method throws in two cases:
+     * <ul>
+     * <li>The run record is missing, and a revision newer than {@code start} is damaged. That revision may have run.
+     * <li>The run record is unreadable, and there is no revision to start with.
+     * </ul>
+     *
+     * @param start the revision that the node would start with
+     * @param record the run record, which stores the id of the revision that ran last
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

@@ -75,8 +75,10 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, by proxy number. A VIP outside the local subnets cannot be matched to a
-     * VRRP instance. Such a VIP is returned only if this node is not the master of any instance.
+     * Finds the proxies whose VIP is on another node, and maps each proxy's number to that VIP.
+     *
+     * <p>A VIP outside the local subnets may be routed to the VRRP master without being on any of its interfaces. So
+     * such a VIP counts as another node's only if this node is not the master of any VRRP instance.
      */
     private static Map<Integer, IpAddress> foreignVips(
             Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
@@ -98,9 +100,15 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs in {@code foreign} for which this node has forwarded traffic since the last poll. Ignores the
-     * packets of a target that also serves one of this node's own VIPs, because packets are counted per target, not per
-     * VIP. Also ignores replies from a target that runs on this node, because they pass through even a backup node.
+     * Returns the VIPs of other nodes for which this node has forwarded traffic since the last poll. Two kinds of
+     * packets do not count:
+     * <ul>
+     * <li>Packets of a target that also serves one of this node's own VIPs. Packets are counted per target, so their
+     *     VIP is unknown.
+     * <li>Replies from a target that runs on this node. They pass through this node even if it is a backup.
+     * </ul>
+     *
+     * @param foreign the VIPs that other nodes hold, by proxy number
      */
     private Set<IpAddress> busy(Map<Integer, IpAddress> foreign, IntPredicate isLocal) {
         Map<Place, Connections> connections = counts.connections();

@@ -108,7 +108,7 @@ public final class MissingVips {
         return outages;
     }
 
-    /** Returns a warning if the last poll found that keepalived has exited without reporting STOP. */
+    /** Returns a warning if keepalived has died, while its last notification still says master or backup. */
     public Optional<String> staleRoles() {
         return Optional.of("keepalived has exited without reporting it, so the roles are out of date"
                         + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")

@@ -50,7 +50,8 @@ final class ProxyGroups {
     private final TargetLoads loads;
     private final Map<Endpoint, Integer> indices = new HashMap<>();
 
-    // Each of the following target groups maps a target's index in the data path to its pool member.
+    // The proxy's groups of targets: the default group, and the groups of its routes. Within each group, a target is
+    // looked up by the index that identifies it in the data path.
     private final Map<Integer, Member> defaultGroup;
     private final Map<Cidr, Map<Integer, Member>> bySource = new HashMap<>();
     private final Map<String, Map<Integer, Member>> byServerName = new HashMap<>();

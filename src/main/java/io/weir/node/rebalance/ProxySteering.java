@@ -17,12 +17,15 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * How long to retry restoring the normal lookup table. If the BPF map of lookup tables is nearly full, there is
-     * room only after a freed table has expired, which takes 2 s.
+     * How long to retry when switching a proxy back to its normal weights. The switch needs a new lookup table, and the
+     * BPF map that holds these tables may be full. The space of an unused table becomes free after 2 s.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Updates the steering, and waits until the data path has it. Returns the engine's error, if any. */
+    /**
+     * Sets temporary weights that send new connections to the underloaded targets. Waits until the data path uses these
+     * weights. Returns an error message on failure.
+     */
     Optional<String> update() {
         pools.forEach(pool -> pool.updatePreferred(isLeastConnections));
         return install(new Steering(pools.stream()
@@ -30,7 +33,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
                 .collect(Collectors.toMap(pool -> pool.weights, pool -> pool.preferred))));
     }
 
-    /** Ends the steering. Returns the engine's error, if the data path may still be steering. */
+    /** Restores the proxy's normal weights. Returns an error message if the temporary weights may still be in use. */
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
@@ -41,7 +44,10 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
         return error;
     }
 
-    /** Waits for an engine change, which may make room for a lookup table. Returns false after the deadline. */
+    /**
+     * Waits until the engine publishes its next state, which is a good time to retry: the engine may have freed the BPF
+     * map space of an old lookup table. Returns false after the deadline.
+     */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()
@@ -64,7 +70,10 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
         return engine.state().steering().getOrDefault(proxy, Steering.NONE);
     }
 
-    /** Describes how the steering affects a target's new connections; empty if it does not. Thread-safe. */
+    /**
+     * Describes whether the rebalance sends new connections to this target or away from it. Returns empty if the target
+     * has its normal weight. Thread-safe.
+     */
     Optional<String> describe(GroupName group, Endpoint target) {
         return pools.stream()
                 .filter(pool -> pool.names.contains(group) && pool.weights.containsKey(target))

@@ -31,7 +31,10 @@ final class Rebalance implements RunningRebalance {
 
     private static final Logger LOG = LoggerFactory.getLogger(Rebalance.class);
 
-    /** How long the steering continues after the last reset, for clients that reconnect with a delay. */
+    /**
+     * How long to wait for clients to reconnect after the rebalance last reset a connection. During this time, new
+     * connections still go to the underloaded targets.
+     */
     private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(30);
 
     final ProxySteering steering;
@@ -44,7 +47,7 @@ final class Rebalance implements RunningRebalance {
     private final StopConditions stopConditions;
     private final List<String> notes;
 
-    /** The pools that have planned resets. */
+    /** The sets of targets whose connections were unevenly spread when this rebalance began. */
     private final List<TargetPool> unbalanced;
 
     /** The targets of all unbalanced pools. Each array of per-target counts has the same order as this list. */
@@ -117,7 +120,8 @@ final class Rebalance implements RunningRebalance {
         if (error.isPresent()) {
             return stop("new connections cannot be steered: " + error.get());
         }
-        // Reset at most half of the remaining surplus, so that the steering can adapt before the last clients return.
+        // Reset at most half of the remaining excess connections in one step. The next step can then see where these
+        // clients have reconnected, and adjust the weights before it resets more.
         List<String> clients = resetIdlest(Imbalance.limited(surplus, Math.min((int) credit, Math.ceilDiv(left, 2))));
         if (!clients.isEmpty()) {
             credit -= clients.size();

@@ -131,7 +131,7 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
                 .flatMap(rebalance -> rebalance.steering.describe(group, target));
     }
 
-    /** Stops all rebalances. Call this before the engine stops, or the data path would keep the steering. */
+    /** Stops all rebalances. Call this before the engine stops, or their temporary weights stay in the data path. */
     @Override
     public synchronized void close() {
         closed = true;

@@ -44,7 +44,8 @@ final class StopConditions {
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // If all targets fail at once, their weights do not change. Only temporaryWeight() detects that case.
+        // hasSameTargets() notices a failed target by its changed weight. But if all targets fail at once, Weir keeps
+        // using them all with unchanged weights (fail open). temporaryWeight() detects that state.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");

@@ -41,7 +41,7 @@ final class TargetPool {
     final List<GroupName> names = new ArrayList<>();
     int openAtStart;
 
-    /** The steering weights of the targets that get the new connections; empty if the pool is not steered. */
+    /** The underloaded targets, each with a temporary weight for new connections. Empty if normal weights apply. */
     volatile Map<Endpoint, Integer> preferred = Map.of();
 
     private final TargetLoads loads;
@@ -79,7 +79,10 @@ final class TargetPool {
         return IntStream.of(imbalance(absent()).surplus()).map(count -> Math.max(0, count));
     }
 
-    /** The surplus of each member, capped at its remaining planned resets. */
+    /**
+     * Returns how many connections to reset now on each target. That is the number of connections above the target's
+     * fair share, but no more than the rebalance still plans to reset on that target.
+     */
     IntStream resettable() {
         int[] surplus = surplus().toArray();
         return IntStream.range(0, surplus.length)
@@ -93,8 +96,8 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Change the steering weights only if the set of preferred targets changes. Until then, the targets fill up in
-        // proportion to their weights, so the current lookup table stays correct.
+        // Keep the old weights while the same targets are underloaded. New connections reach these targets in
+        // proportion to the old weights, so the ratios stay correct and the lookup table need not be rebuilt.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -32,7 +32,10 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** If a list update is refused within this time, it probably collided with another reload, and is retried. */
+    /**
+     * Saving changed allow and deny lists is retried if the cluster refuses it within this time from the start of the
+     * attempt. Such a quick refusal probably means a collision with another reload.
+     */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -91,8 +94,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // Save the old lists first, so that a rollback can restore them. They are missing from the current
-                // revision if an older Weir version wrote it.
+                // An older Weir version may have saved the cluster's configuration without the allow and deny lists. So
+                // first save the lists that are in use now, which lets a rollback restore them.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

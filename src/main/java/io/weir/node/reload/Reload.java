@@ -243,7 +243,11 @@ public final class Reload {
             compared = Optional.empty();
         }
 
-        /** Pauses the comparison with the file during a reload, so that the reload's changes do not look unsaved. */
+        /**
+         * Sets whether a reload is running. During a reload, the running configuration already has changes from the new
+         * file, but is still compared with the old file. {@link #toFile} would mistake those changes for API changes,
+         * so it does not compare until the reload ends.
+         */
         synchronized void reloading(boolean now) {
             isReloading = now;
         }

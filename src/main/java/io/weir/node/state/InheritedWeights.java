@@ -34,10 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Guesses the state of targets after an upgrade from a version that wrote no state file. A target that has slots in a
- * pinned Maglev table counts as healthy. Any other target gets one health check. If the check fails, the target counts
- * as unhealthy. If it passes, the target counts as drained, although the real cause may have been an operator's health
- * override or an open circuit breaker.
+ * Guesses the state of targets after an upgrade from a version that wrote no state file. The only evidence is the
+ * pinned Maglev tables. A target that has slots in a table was getting connections, so it counts as healthy.
+ *
+ * <p>A target without slots was out of service for an unknown reason, so it gets one health check. If the check fails,
+ * the target counts as unhealthy. If the check passes, bad health cannot be the reason, so the target counts as
+ * drained. The real reason may also have been an operator's health override or an open circuit breaker.
  */
 final class InheritedWeights {
 
@@ -101,8 +103,10 @@ final class InheritedWeights {
     }
 
     /**
-     * Marks each target that has Maglev slots as healthy, and returns the targets without slots. A target is left out
-     * if {@code state} already has a drain, a health override or a circuit breaker that explains its lack of slots.
+     * Returns the targets that have no Maglev slots for an unknown reason. The reason is known if {@code state} has a
+     * drain, a health override or a circuit breaker for the target.
+     *
+     * <p>As a side effect, marks the targets that do have slots as healthy in {@code state}.
      */
     private static Map<ProxyTarget, Probe> targetsWithoutSlots(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {

@@ -41,9 +41,14 @@ final class StateFile {
         }
 
         /**
-         * Whether to restore a state file whose header lines are {@code earlier}. Returns true if the data path is
-         * still pinned or the host has rebooted. Otherwise the operator has detached the data path, and the state is
-         * restored only if this node uses the same configuration file as before.
+         * Whether a state file with the header lines {@code earlier} belongs to this load balancer instance. Any one of
+         * these conditions is enough:
+         * <ul>
+         * <li>The previous process's data path is still pinned.
+         * <li>The host has rebooted, which explains why the data path is gone.
+         * <li>This node uses the same configuration file as before. This case covers a restart after
+         *     {@code weir detach}.
+         * </ul>
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

@@ -128,8 +128,8 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the observations file (the health file) now. If it were missing after a crash, the next process
-            // would wrongly assume that the pinned BPF maps come from an old Weir version; see isInherited().
+            // Create the health file now, in case this process crashes soon. Only old Weir versions leave pinned BPF
+            // maps without that file, so the next process would mistake the crash for an upgrade; see isInherited().
             observations.write(state);
         }
     }
@@ -166,8 +166,9 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the observations file last. Just after an upgrade, it can hold the only list of draining targets, so
-        // that list must reach the decisions file before the observations file is overwritten.
+        // Write the health file (observations) after the file with the drains (decisions). Just after an upgrade, the
+        // old health file can hold the only list of draining targets. In the opposite order, a crash between the two
+        // writes would lose that list.
         observations.write(StoredState.observations(state));
     }
 

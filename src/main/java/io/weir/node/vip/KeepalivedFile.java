@@ -100,8 +100,9 @@ public final class KeepalivedFile {
     /** Returns the VRRP instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
     public List<String> withoutRefresh() {
         return instances.entrySet().stream()
-                // Skip VIPs with a virtual MAC, because switches learn that MAC from VRRP advertisements. The exception
-                // is vmac_xmit_base, which makes keepalived send the advertisements from the real MAC.
+                // A VIP with a virtual MAC needs no gratuitous ARP, because switches learn that MAC from the VRRP
+                // advertisements. With vmac_xmit_base, the advertisements come from the real MAC, so the VIP does need
+                // it.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)

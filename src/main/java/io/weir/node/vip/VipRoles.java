@@ -31,7 +31,7 @@ final class VipRoles {
         return roles;
     }
 
-    /** The number of lines that were malformed or exceeded the limit of instances. */
+    /** Counts the ignored lines from keepalived: malformed lines, and lines for instances beyond MAX_INSTANCES. */
     long refused() {
         return refused;
     }
