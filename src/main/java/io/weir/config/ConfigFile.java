@@ -136,7 +136,9 @@ public final class ConfigFile {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException invalid) { // the cause may be JSON or a missing quote; both can parse as EDN
+        } catch (ConfigException invalid) {
+            // JSON text, or text that lacks a quote, can be valid EDN by accident. The errors are then misleading, so
+            // look for these two mistakes and report them instead.
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))

@@ -49,7 +49,8 @@ public final class FilePaths {
                     Paths.key(SETTINGS, "commands"),
                     "only the configuration file may name a program: write it there and run 'weir reload'");
         }
-        // Even a program already in :commands must not become the hook, as it may not expect the hook's arguments.
+        // :address-hook selects one of the programs that the setting :commands lists. Refuse any new selection, because
+        // the selected program may not expect the arguments that Weir passes to an address hook.
         Optional<String> hook = wanted.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put(
@@ -59,7 +60,10 @@ public final class FilePaths {
         return errors;
     }
 
-    /** Returns an error if {@code wanted} names a file of targets that no running proxy uses. */
+    /**
+     * Returns an error if {@code wanted} would read targets from a file that the running proxies do not already read.
+     * Weir usually runs as root, so only the configuration file may name a new file.
+     */
     public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted, Settings settings) {
         return TargetSource.files(wanted)
                 .distinct()

@@ -119,8 +119,8 @@ public final class SharedText {
     }
 
     /**
-     * Returns an error for each file of targets outside the directory {@code lists}. An access list may be elsewhere if
-     * the revision embeds a copy of it, but revisions never embed files of targets.
+     * Returns an error for each {@code :file} target whose file is outside the directory {@code lists}. A shared
+     * configuration must not make a node read files from elsewhere on its disk.
      */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
         Map<String, String> errors = new LinkedHashMap<>();

@@ -113,9 +113,8 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         if (!line.startsWith(START) || words.length < 4) {
             throw new IllegalArgumentException("unknown format");
         }
-        // The parser normalizes the names of list files. Without normalization here, "/etc/./x" would count as
-        // embedded, but
-        // "/etc/x" would be read from the disk.
+        // Normalize the path, as the configuration parser does. Otherwise this copy could be stored as "/etc/./x" while
+        // the parser asks for "/etc/x". The parser would miss the copy and read the file from the disk.
         return new StoredList(
                 Path.of(URLDecoder.decode(words[0], StandardCharsets.UTF_8)).normalize(),
                 URLDecoder.decode(words[1], StandardCharsets.UTF_8),

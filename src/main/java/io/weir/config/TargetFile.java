@@ -68,7 +68,10 @@ public final class TargetFile {
                 .orElseGet(() -> Path.of(location).toAbsolutePath());
     }
 
-    /** Returns the error message for a new host name or SRV name that does not resolve, or an unreadable file. */
+    /**
+     * Returns the error message for a target that yields no address. {@code host} is the target's host name, SRV name
+     * or file.
+     */
     public static String unresolved(String host) {
         return TargetSource.parse(host)
                 .map(source -> source.kind() == TargetSource.Kind.FILE

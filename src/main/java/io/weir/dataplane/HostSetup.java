@@ -111,7 +111,10 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /** Whether IP forwarding is needed. True if there is no listener yet, or if one has ever used plain NAT. */
+    /**
+     * Whether the kernel must forward IP packets. Only plain NAT needs this; full NAT and direct server return do not.
+     * Plain NAT is assumed until the first listener is known. Removing a NAT listener does not change the result.
+     */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
     }

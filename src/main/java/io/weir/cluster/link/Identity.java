@@ -16,21 +16,23 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * A node's identity, sent encrypted when two nodes connect. Later versions may append fields, so trailing bytes are
- * ignored. The boolean fields are sent as bits of two capability bytes, which older versions may omit. Bit numbers
- * refer to the first byte, unless stated otherwise. See {@link #bytes} for the order on the wire.
+ * A node's identity and capabilities, sent encrypted when two nodes connect. A capability says that the node can decode
+ * one kind of replicated data.
+ *
+ * <p>{@link #bytes} defines the wire format, in which the booleans are bits of two capability bytes. Older versions may
+ * omit those bytes. Later versions may append fields, so trailing bytes are ignored.
  *
  * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
- * @param holdsSplices whether the node can read TCP-spliced flows, whose sequence numbers are translated (bit 0)
- * @param hostName the display name of a node with a generated id (present if bit 1 is set). A name that is unsafe for a
- *     log or a terminal is dropped
- * @param holdsSources whether the node can read flows with source NAT (bit 2)
- * @param holdsDirect whether the node can read flows with direct server return (bit 3)
- * @param standing the node's readiness at the time of the handshake
- * @param holdsPersistence whether the node can read session persistence entries (bit 6)
- * @param readsCloseFlags whether the node can read the FIN and RST flags of flows (bit 7)
- * @param holdsCrossFamily whether the node can read flows between IPv4 and IPv6 (bit 0 of the second byte)
+ * @param holdsSplices whether the node can decode TCP-spliced flows, whose sequence numbers are translated
+ * @param hostName the display name of a node with a generated id. A name that is unsafe for a log or a terminal is
+ *     dropped
+ * @param holdsSources whether the node can decode flows with source NAT
+ * @param holdsDirect whether the node can decode flows with direct server return
+ * @param standing the node's readiness for a failover, at the time of the handshake
+ * @param holdsPersistence whether the node can decode session persistence entries
+ * @param readsCloseFlags whether the node can decode the FIN and RST flags of flows
+ * @param holdsCrossFamily whether the node can decode flows between IPv4 and IPv6
  */
 public record Identity(
         NodeId node,
@@ -47,10 +49,10 @@ public record Identity(
         boolean holdsCrossFamily) {
 
     /**
-     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. The two lists
-     * identify peers by the hashes of their names, and are sent only if capability bit 5 is set.
+     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. A peer is
+     * represented here by the hash of its name, which {@link #mark} computes.
      *
-     * @param isOut whether the node is unable to take a VIP (bit 4)
+     * @param isOut whether the node is unable to take a VIP
      * @param owners the peers whose connections are replicated on the node
      * @param incomplete the live peers whose connections are not yet fully replicated on the node
      */
@@ -58,7 +60,10 @@ public record Identity(
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** The maximum number of peers in each list, because older Weir versions limit the size of an identity. */
+        /**
+         * The maximum number of peer hashes ("marks") in {@code owners}, and likewise in {@code incomplete}. The limit
+         * exists because older Weir versions do not accept a large identity.
+         */
         private static final int MAX_MARKS = 64;
 
         public Standing {
@@ -101,7 +106,10 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true, true);
     }
 
-    /** Whether the node supports {@link LinkKind#CONFIG} links. They share the capability bit of persistence. */
+    /**
+     * Whether the node supports {@link LinkKind#CONFIG} links. The handshake has no separate flag for this feature:
+     * every node that supports session persistence also supports these links.
+     */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

@@ -53,8 +53,11 @@ public sealed interface ConfigFrame {
     record Serves(String fingerprint, boolean hasRevisions, List<String> roles) implements ConfigFrame {}
 
     /**
-     * Reports the targets that the sender has discovered from its target sources (SRV records or files). Maps each
-     * source's hash to a hash of its targets. Sent every second by nodes that have target sources.
+     * Lets peers check whether they have discovered the same targets as the sender. A node sends this frame every
+     * second if it reads targets from SRV records or files.
+     *
+     * @param lists one entry per SRV name or file. The key is a hash that identifies the name or file, and the value is
+     *     a hash of the targets found there
      */
     record Discovers(Map<String, String> lists) implements ConfigFrame {}
 

@@ -69,7 +69,10 @@ public record History(Map<String, Header> all) {
                         other.number() < header.number() && other.content().equals(header.content()));
     }
 
-    /** Whether a revision restores the text of an earlier revision, other than its parent's text. */
+    /**
+     * Whether a revision returns to an earlier configuration text. False if the revision has the same text as its
+     * parent, because it then changes nothing.
+     */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
@@ -93,8 +96,9 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node creates its initial revision again, with a new id. Compare initial revisions by text, so
-        // that an operator need not acknowledge the same loss twice.
+        // An operator may already have accepted that a node's initial revision was discarded. If that node is
+        // reinstalled, it creates the same revision with a new id. Recognize the revision by its text, so that the
+        // operator is not asked again.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -119,7 +123,8 @@ public record History(Map<String, Header> all) {
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Exception: the lists do matter if the chain has only one revision and both sides embed lists.
+                // Different access lists do count as a difference in one case: both revisions embed access lists, and
+                // the cluster still runs its initial revision.
                 .filter(won -> chain.size() > 1 || !first.isFirstWithLists() || !won.isFirstWithLists())
                 .anyMatch(won -> first.withoutLists().equals(won.withoutLists()));
     }
@@ -130,7 +135,8 @@ public record History(Map<String, Header> all) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // If the chain was pruned, a lower number is not enough: an ancestor must also predate the chain.
+        // A chain of the maximum length may have had its ancestors pruned. In that case, also compare creation times: a
+        // change that was made after the chain's oldest revision cannot be an ancestor of that revision.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();
@@ -152,7 +158,10 @@ public record History(Map<String, Header> all) {
         return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
     }
 
-    /** Returns the highest revision number that may be pruned. {@link #lost} revisions are never pruned. */
+    /**
+     * Returns the revision number up to which old revisions may be deleted. Revisions that were discarded in a conflict
+     * (see {@link #lost}) must be kept, so the result is below their numbers.
+     */
     int floor() {
         int floor = head().map(head -> head.number() - kept(head)).orElse(0);
         return floor <= 0

@@ -155,8 +155,11 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. If no operator confirmed the newest revision in time, first adds a
-     * revision that rolls it back. If the rollback cannot be added, the list omits the unconfirmed revision.
+     * Lists the revisions that this node should run, in order of preference: the newest, and then its ancestors.
+     *
+     * <p>A revision can have a deadline by which an operator must confirm it. If the newest revision has missed its
+     * deadline, this method first adds a revision that rolls it back. Even if adding fails, the unconfirmed revision is
+     * not listed.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

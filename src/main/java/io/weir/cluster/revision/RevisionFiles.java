@@ -202,7 +202,8 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // Restore the file's modification time. The deadline for confirming the revision is based on it.
+                // Some revisions are rolled back unless an operator confirms them in time. That time counts from the
+                // file's modification time, so restore the original value.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));

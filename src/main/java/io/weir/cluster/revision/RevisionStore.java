@@ -45,15 +45,20 @@ public interface RevisionStore {
     boolean repair();
 
     /**
-     * Lists the revisions to try at startup, in this order: the {@link #fallback()}, the newest, and the one that ran
-     * last. If the operator has not confirmed the newest revision in time, its parent takes its place.
+     * Lists the revisions that a starting node tries to run, in this order:
+     *
+     * <ol>
+     *   <li>the older revision that the node was running because the newest had failed to apply, if any;
+     *   <li>the newest revision, or its predecessor if an operator had to confirm it and missed the deadline;
+     *   <li>the revision that the node ran last.
+     * </ol>
      */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // If there is a fallback, it is the revision that ran last. Take its id from lastRun() if possible, because a
-        // full disk can leave the stored fallback id outdated.
+        // fallback() is present if the node was running an older revision because the newest had failed. A full disk
+        // can leave an outdated id in fallback(), so prefer the id from lastRun().
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -39,7 +39,12 @@ public interface Revisions {
     /** Reads a revision by its number or id. If the name is empty, reads the revision that this node runs. */
     Revision read(Optional<String> name);
 
-    /** A revision's text, split into the configuration itself and the comment lines that embed its access lists. */
+    /**
+     * The two parts of a revision's text.
+     *
+     * @param text the configuration itself
+     * @param lists copies of the access list files that the configuration names, encoded as comment lines
+     */
     record Parts(String text, String lists) {}
 
     Parts partsOf(Revision revision);

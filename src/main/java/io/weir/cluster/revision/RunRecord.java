@@ -19,17 +19,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which configuration revision a node runs, so that the node notices if that revision's file is lost. Format:
+ * Records which revision (numbered version) of the configuration a node runs. Each revision is stored in a file of its
+ * own, and this record lets the node notice if that file is lost.
+ *
+ * <p>The record is written to two files. Both start with these lines:
  *
  * <pre>
  * weir-running 1
  * ID CONTENT-HASH UNRESOLVED-NAME...
- * the revision
  * </pre>
  *
- * @param onDisk a persistent file with only the revision's header. It is overwritten in place, which works even if the
- *     disk is full
- * @param runtimeCopy a file that has the whole revision but does not survive a reboot
+ * @param onDisk the file that survives a reboot. It continues with only the revision's metadata. It is overwritten in
+ *     place, which works even if the disk is full
+ * @param runtimeCopy the file that a reboot removes. It continues with the metadata and the configuration text
  * @param isAdopted whether an earlier process left its BPF programs pinned. If not, {@code runtimeCopy} is stale
  */
 public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {

@@ -32,7 +32,10 @@ public final class EdnReader {
     /** The line number of the first multi-line string, or 0 if there is none. */
     private int openString;
 
-    /** The last token, if it is the name of a secret setting. Errors are logged, so they must not quote the secret. */
+    /**
+     * The name of the secret setting whose value is being read, if any. Syntax errors are logged, so an error in that
+     * value mentions only this name and never quotes the value.
+     */
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();

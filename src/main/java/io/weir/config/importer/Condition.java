@@ -9,13 +9,17 @@ import java.util.function.Predicate;
 /**
  * The condition of an imported rule.
  *
- * @param keySets lets {@link RuleList} skip rules that cannot match. A key is a TLS server name, a wildcard such as
- *     {@code *.example.com}, or a prefix of client addresses. A connection can pass {@code test} only if it matches
- *     at least one key in every set
+ * @param test whether a connection meets the condition
+ * @param keySets a summary of {@code test}, by which {@link RuleList} indexes the rule. A key is a TLS server name, a
+ *     wildcard name or a client prefix. A connection can pass the test only if it matches a key from every set. For
+ *     example, "name a or b, and client in 10.0.0.0/8" has the sets {a, b} and {10.0.0.0/8}
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** Larger key sets are not indexed, because a long list that many rules share would need quadratic memory. */
+    /**
+     * The maximum number of names or prefixes in one of the {@code keySets}; a larger set is left out. {@link RuleList}
+     * stores an index entry per rule and key, so a long list that many rules share would use too much memory.
+     */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

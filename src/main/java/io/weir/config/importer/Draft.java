@@ -81,9 +81,11 @@ final class Draft {
     }
 
     /**
-     * Returns which wildcard addresses (0.0.0.0, ::) are in use on this listener's ports. Empty if the listener has a
-     * specific address. Listeners can share a proxy only if their sets are equal, because a Weir proxy serves the same
-     * address families on all its ports.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) on which the imported configuration serves this listener's
+     * ports. Empty if the listener has a specific address.
+     *
+     * <p>A Weir proxy serves the same address families on all its ports. So two listeners can be merged into one proxy
+     * only if this method returns the same result for both.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         return !listener.address().isUnspecified()
@@ -212,8 +214,9 @@ final class Draft {
     }
 
     /**
-     * Returns the configuration keys that reset a TCP connection after the given idle time. A time above Weir's maximum
-     * is lowered to that maximum. A reset would then come too early, so {@code :on-idle :reset} is left out.
+     * Returns the configuration keys for a TCP idle timeout. Normally they include {@code :on-idle :reset}, which
+     * resets an idle connection. If the timeout exceeds Weir's maximum, it is lowered to the maximum, and
+     * {@code :on-idle} is omitted so that connections are not reset too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

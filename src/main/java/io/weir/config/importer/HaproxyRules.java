@@ -18,7 +18,10 @@ final class HaproxyRules {
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
 
-    /** The accept rules that could not be converted, by phase. They matter only if a reject rule follows them. */
+    /**
+     * The accept rules that could not be converted, each with the reason, by HAProxy phase (such as "connection"). An
+     * accept rule only exempts clients from later reject rules, so omitting it is harmless if none follows.
+     */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
 
     private final Remarks remarks;

@@ -129,8 +129,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // The included lines are inserted below, so comment out the include line itself. Exception: if macros are not
-        // expanded, a line with more words after the file name is left as it is.
+        // The included files' lines follow this line in "text", so turn the include itself into a comment. If macros
+        // are not being expanded, do so only for a plain "include FILE" with no further words.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

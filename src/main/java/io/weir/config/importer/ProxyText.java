@@ -187,8 +187,9 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. A wildcard listener in Weir accepts both IPv4 and IPv6, but the original may have
-     * listened on only one family. Clients of the extra family are then denied, if they could reach a server.
+     * Returns the prefixes for :deny. They may include a whole address family. For example, the imported listener on
+     * 0.0.0.0 accepts only IPv4, but Weir's wildcard listener also accepts IPv6. IPv6 clients are then denied, unless
+     * no server could serve them anyway.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -201,7 +202,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the whole extra family. With an :allow list, it is enough to deny the allowed prefixes of that family.
+        // Deny the address family that the imported listener did not serve. If there is an :allow list, deny only its
+        // prefixes of that family, because all other clients are refused already.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -238,7 +240,8 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // In Weir, ":session-persistence true" affects only the default targets, so only the default pool decides.
+        // Use hash-based persistence (":session-persistence true") if the default pool has persistence. Ignore the
+        // pools of routes, because in Weir this setting applies only to clients that match no route.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",

@@ -47,7 +47,10 @@ final class Server {
         }
     }
 
-    /** Turns this server into an SRV lookup. Its weight becomes 100 (unless 0), which keeps the records' weights. */
+    /**
+     * Turns this server into an SRV lookup. Weir scales the weights in the SRV records by the target's weight, as a
+     * percentage. So the weight becomes 100, unless it was 0.
+     */
     void useSrv(String records) {
         setHost(records);
         isSrv = true;

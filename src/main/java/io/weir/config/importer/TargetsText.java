@@ -39,22 +39,19 @@ final class TargetsText {
         this.commonCheck = isChecked ? common(checks) : Map.of();
     }
 
-    /**
-     * Returns the health check keys that all targets share, so that they can be written once on the proxy. The interval
-     * and the timeout are shared together or not at all.
-     *
-     * <p>A target that sets its own :type does not inherit :send, :expect, :steps or :command. So if the targets differ
-     * in :type or in one of those keys, only the interval, timeout and thresholds can be shared.
-     */
+    /** Returns the health check keys that can be written once on the proxy, because all targets have the same value. */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
+        // A target that sets its own :type does not inherit :send, :expect, :steps or :command. So if the targets
+        // differ in any of these five keys, only the interval, the timeout and the thresholds can be shared.
         if (!common.containsKey("type")
                 || checks.stream()
                         .anyMatch(check -> Stream.of("command", "send", "expect", "steps")
                                 .anyMatch(key -> check.containsKey(key) && !common.containsKey(key)))) {
             common.keySet().retainAll(TIMING);
         }
+        // Share the interval and the timeout together, or not at all.
         if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
             common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
         }
@@ -70,7 +67,7 @@ final class TargetsText {
                 : text.substring(0, timing) + lineBreak + text.substring(timing);
     }
 
-    /** Formats the servers of a pool as a vector of targets. Without a pool, the vector refuses all clients. */
+    /** Formats the servers of a pool as an EDN vector of targets. An absent pool means that clients are refused. */
     String of(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
             // Weir does not allow an empty target list, so write one target with weight 0, which refuses all clients.

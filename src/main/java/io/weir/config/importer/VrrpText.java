@@ -164,11 +164,14 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's file. The script moves the VIPs that only Weir knows to the host that
-     * holds keepalived's first VIP. It runs every second, and as the notify script of each VRRP state. An existing
-     * notify script is not replaced, because keepalived allows only one per state.
+     * Adds the weir-vips script to keepalived's configuration, so that VIPs that are later added to Weir also fail
+     * over. The script assigns those VIPs to the VRRP master, which it recognizes by the first address in keepalived's
+     * configuration.
      *
-     * @return the VRRP instance that must track the script; empty if the file has no address
+     * <p>keepalived runs the script every second. It also runs the script on entering a VRRP state, unless that state
+     * already has a notify script: keepalived allows only one per state.
+     *
+     * @return the VRRP instance that must track the script; empty if keepalived's configuration has no address
      */
     private Optional<Directive> moveNewVips(List<Directive> instances) {
         String command = instances.stream()

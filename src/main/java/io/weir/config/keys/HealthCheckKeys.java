@@ -56,7 +56,7 @@ public final class HealthCheckKeys {
                 keys.key("verify-tls", "verify the target's certificate")
                         .optional(Kind.flag(), HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // The header has the proxy's version, or version 1 if the proxy sets no :proxy-protocol.
+        // Checks use the same PROXY protocol version as client connections, or version 1 if those get no header.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.flag(),

@@ -53,9 +53,11 @@ public final class ListenKeys {
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
 
     /**
-     * The maximum number of listeners, for single ports and port ranges combined. The count is checked before any
-     * listener is created, because a small file can describe millions of interface and port combinations. The data
-     * path stores a port range as up to 30 aligned blocks, and each block counts toward its limit for ranges.
+     * The maximum number of listeners in a configuration: the limit for single ports plus the equal limit for port
+     * ranges. It is checked before any listener is created, because a small file can describe millions of interface and
+     * port combinations.
+     *
+     * <p>A configuration below this maximum may still not fit, because one port range needs up to 30 BPF map entries.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 

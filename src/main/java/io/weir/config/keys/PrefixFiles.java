@@ -42,10 +42,11 @@ public final class PrefixFiles {
             .as(Prefixes::of, Prefixes::all);
 
     /**
-     * Parses {@code {:file "path"}}. When written back, the map includes the file's checksum, so that a reload detects
-     * edits of the file.
+     * Parses {@code {:file "path"}}, which names a file of prefixes. When Weir outputs this value, it adds the file's
+     * checksum. An edit of the file therefore shows up as a configuration change on reload.
      *
-     * <p>The admin API returns this map too. It accepts the map as input only while a proxy uses the file.
+     * <p>An admin API request never makes Weir read a file. So a request may name only a file that a running proxy has
+     * already loaded.
      */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")

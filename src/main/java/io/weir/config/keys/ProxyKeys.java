@@ -55,7 +55,10 @@ public final class ProxyKeys {
         private final Kind<List<SourceRoute>> sourceRoutes;
         private final Kind<List<SniRoute>> sniRoutes;
 
-        /** @param listener the ports that the proxy listens on; empty if it listens on only one port */
+        /**
+         * @param listener the proxy's ports, if it listens on several. Targets may then omit :port. Pass an empty list
+         *     for a proxy with a single port, whose targets must have a :port
+         */
         Targets(HealthCheck healthDefaults, List<PortRange> listener) {
             group = new GroupKind(healthDefaults, listener);
             sourceRoutes =

@@ -197,7 +197,10 @@ public final class TargetKeys {
         return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
-    /** Reads a port, or a range that equals the listener's. A range yields 0: keep the client's destination port. */
+    /**
+     * Reads a target's :port, which is normally a single port. A port range is accepted only if the proxy listens on
+     * exactly that range. The result is then 0, which means that the client's destination port is kept.
+     */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!CommonKinds.isRange(value)) {
             return PORT.read(value);

@@ -85,12 +85,15 @@ public final class IneffectiveSettings {
                                 + " :protocols [:tcp] under :listen");
     }
 
-    /** Returns a note if a group's weights sum to almost 100. They may be percentages with a typo. */
+    /**
+     * Returns a note if a group's weights sum to almost 100. They may be percentages with a typo. The weight of an
+     * {@code :srv} or {@code :file} target only scales the discovered weights, so it is never a percentage of traffic.
+     */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(
                         proxy -> proxy.groups()
-                                .filter(group -> group.targets().stream() // SRV or file weights are not shares
+                                .filter(group -> group.targets().stream() // skip groups with discovered targets
                                         .allMatch(target -> TargetSource.of(target.destination())
                                                 .isEmpty()))
                                 .map(group -> group.targets().stream()
@@ -307,7 +310,8 @@ public final class IneffectiveSettings {
             proxy.option(ProxyOption.HEALTH_CHECK)
                     .ifPresent(check -> warnOfHttpOnlyKeys(Paths.key(path, "health-check"), check.type()));
             if (proxy.targets().allMatch(target -> target.healthCheck().isEmpty())) {
-                return; // no target has its own check, so skip the slow search for each target in the file
+                // No target has its own check. Return early, because finding targets in the configuration text is slow.
+                return;
             }
             checks(Paths.key(path, "default-target"), proxy, proxy.defaultGroup());
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {

@@ -93,7 +93,7 @@ public final class Section {
         return written(key).orElseGet(() -> whole.at(key, whole.edn())).refuse(message);
     }
 
-    /** Reports each key that was never read as unknown. Later calls do nothing. */
+    /** Reports an "unknown key" error for each key that the parser did not ask for. Later calls do nothing. */
     public void close() {
 
         entries.forEach((key, value) -> {

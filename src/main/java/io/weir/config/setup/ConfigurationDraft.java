@@ -67,7 +67,7 @@ final class ConfigurationDraft {
         return String.join("\n\n  ", proxies);
     }
 
-    /** Returns the keys for the forwarding mode. With VRRP, the default NAT source is a VIP, which fails over. */
+    /** Returns the configuration text that sets a proxy's forwarding mode, such as {@code :mode :dsr}. */
     private static String forwarding(SetupRequest request, InterfacePlacement place, IpAddress vip) {
         if (request.mode() == Mode.DSR) {
             return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");
@@ -83,6 +83,7 @@ final class ConfigurationDraft {
                 + (request.peering().isPresent() ? "" : sourcesKey("\n   ", sources(request, place, vip)));
     }
 
+    /** Returns the NAT source addresses. With VRRP, the default is a VIP, because it moves on a failover. */
     private static List<IpAddress> sources(SetupRequest request, InterfacePlacement place, IpAddress vip) {
         List<IpAddress> named = (request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways())
                 .stream()

@@ -18,17 +18,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Maps the requested addresses to this host's interfaces.
+ * Describes how the addresses in a setup request relate to this host's interfaces and routes.
  *
- * @param clients the client-facing interface of each VIP
- * @param own this host's address for traffic to its peer; empty without a peer
- * @param gateways the backends' default gateways, each with this host's address in the same network
- * @param sources the requested NAT source addresses, each with this host's address in the same subnet. Omits VIPs, and
- *     addresses in a prefix that BGP announces
- * @param hairpins the VIPs whose clients are on the same link as the backends
- * @param routed the VIPs that have a backend behind a router
- * @param routerId with BGP, an address of this host, preferably IPv4
- * @param towardsTargets with BGP, the addresses of this host that the backends reply to
+ * @param clients maps each VIP to the name of the interface on which its clients arrive
+ * @param own the local address from which this host reaches the other Weir node; empty if there is no other node
+ * @param gateways maps each default gateway of the backends to this host's interface and address in that subnet
+ * @param sources maps each requested NAT source address to this host's interface and address in that subnet. VIPs, and
+ *     addresses in a prefix that BGP announces, have no entry
+ * @param hairpins the VIPs that need hairpin NAT, because their clients are on the same link as the backends
+ * @param routed the VIPs for which at least one backend is reached through a router
+ * @param routerId the BGP router id: an address of this host, preferably IPv4. Only for a BGP setup
+ * @param towardsTargets the addresses of this host to which the backends reply. Only for a BGP setup
  */
 record InterfacePlacement(
         Map<IpAddress, String> clients,

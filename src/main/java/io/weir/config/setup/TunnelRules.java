@@ -43,9 +43,9 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter only the tunnel devices that Weir uses, because other software may use the rest. An IPv6
-                // tunnel has one device for both inner families, so filter both. An IPv4 tunnel has one device for each
-                // inner family, so filter a family only if it has a VIP.
+                // Filter only the kinds of tunnel that Weir opens on the backend, because other software may use the
+                // rest. An IPv6 tunnel device accepts both IPv4 and IPv6 payloads, so both need a filter. Over IPv4,
+                // each payload family has its own device, which Weir uses only if there is a VIP of that family.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

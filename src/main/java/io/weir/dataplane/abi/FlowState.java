@@ -30,8 +30,8 @@ public enum FlowState {
     }
 
     /**
-     * Whether the flow is half open, and so may be evicted. This includes GUEST flows, which were ready to become
-     * established when the table had no room for another established flow.
+     * Whether the flow is half open, and so may be evicted. The GUEST states count as half open too. A flow enters them
+     * instead of ESTABLISHED if the table has no room for another established flow.
      */
     public boolean isHalfOpen() {
         return switch (this) {

@@ -10,8 +10,9 @@ import java.util.Optional;
  * connection limit, IPv4 flows fill about a third of the flow table, and IPv6 flows about two thirds. The free space
  * holds half-open flows, and lets almost every IPv4 lookup succeed in its first bucket.
  *
- * @param totals whether every flow gets packet and byte counters. If false, there is room for the counters of only
- *     65,536 flows, in case statistics are enabled later. Further flows are reported with the reason {@code no_memory}
+ * @param totals whether statistics are enabled, so that the map of packet and byte counters needs an entry for every
+ *     flow. Otherwise that map gets 65,536 entries, in case statistics are enabled later. If the map fills up, the data
+ *     path increments its {@code no_memory} counter
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {

@@ -148,7 +148,11 @@ public final class StoredFlow {
         return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getInt(FlowAbi.Flow.SCALES));
     }
 
-    /** @param addresses looks up a source address by its number */
+    /**
+     * Returns the flow's source NAT address and port; empty if the flow has no source NAT.
+     *
+     * @param addresses returns the address at an index of the BPF map {@code sources}. The flow stores only the index
+     */
     public Optional<TranslatedSource> source(IntFunction<IpAddress> addresses) {
         int mode = getInt(FlowAbi.Flow.MODE);
         if ((mode & FlowAbi.MODE_FULL_NAT) == 0) {
@@ -168,7 +172,11 @@ public final class StoredFlow {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
-    /** Returns an SNI-routed flow's TCP sequence number translation. Empty for other flows, whose scales are 0. */
+    /**
+     * Returns the TCP sequence number translation of a flow that was routed by SNI; empty for any other flow.
+     *
+     * @param scales the encoded TCP window scale factors, which are nonzero only in flows that were routed by SNI
+     */
     public static Optional<Flow.Splice> splice(int offset, int scales) {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }

@@ -6,9 +6,9 @@ import java.util.Collection;
 import java.util.Optional;
 
 /**
- * A bitmap that lets the data path quickly skip packets that are not addressed to a current or former VIP. Each address
- * hashes to one bit. If the bit is set, the address is not a VIP; if it is clear, the address may be a VIP. A listener
- * that accepts any address clears all bits.
+ * A bitmap with which the data path quickly recognizes traffic that is not for Weir. All bits start as 1. Each current
+ * or former VIP is hashed to one bit, which is cleared. If a packet's destination hashes to a bit that is still 1, the
+ * destination cannot be a VIP. A listener that accepts any address clears all bits.
  */
 public final class VipFilter {
 

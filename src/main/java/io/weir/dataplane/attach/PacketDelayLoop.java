@@ -26,16 +26,19 @@ public final class PacketDelayLoop {
 
     public enum Use {
         /**
-         * Holds IP fragments until the first fragment arrives, and TCP segments that wait for a PROXY header. More
-         * passes per second shorten the delay, but each pass costs about 2 µs of CPU time. See
-         * {@code bpf/output/fragment_queue.h}.
+         * Holds IP fragments until the first fragment arrives, and TCP segments that wait for a PROXY header. A held
+         * packet loops through the veth pair, and is checked again on each round. More rounds per second shorten the
+         * delay, but each round costs about 2 µs of CPU time. See {@code bpf/output/fragment_queue.h}.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,
                 20_000,
                 BpfObjects.WAIT,
                 "datagrams whose fragments arrive out of order are lost, and large first requests after a PROXY header are delayed"),
-        /** Holds one packet that circulates as a timer for SNI routing. See {@code bpf/sni/tick.h}. */
+        /**
+         * Drives the timeouts of SNI routing. One packet loops through the veth pair forever, and each arrival runs a
+         * BPF program that checks for expired timers. See {@code bpf/sni/tick.h}.
+         */
         TICK(
                 DelayInterfaces.TICK,
                 20,
@@ -91,7 +94,10 @@ public final class PacketDelayLoop {
         }
     }
 
-    /** Tells the data path which interface delays packets. For FRAGMENTS, also resets the queue state. */
+    /**
+     * Tells the data path the index of the veth interface into which it must send packets to delay them; 0 for none. If
+     * this loop holds IP fragments, the write also resets the state of the fragment queue.
+     */
     private void publish(int interfaceIndex) {
         first = interfaceIndex;
         if (use == Use.TICK) {

@@ -49,7 +49,7 @@ record FlowEndpoints(MemorySegment struct) {
         return new Flow.Peer(Addresses.read(struct, address, family), port.getInt(struct));
     }
 
-    /** Reads a reason code. {@code field} belongs to a larger C struct that starts with this {@code flow_ends}. */
+    /** Reads a reason code from a field of the enclosing C struct, whose first member is {@code struct flow_ends}. */
     Optional<Reason> reason(Field field) {
         return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
     }

@@ -30,7 +30,12 @@ public final class FlowTotals {
         return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
     }
 
-    /** Returns the counts in the map plus {@code recent}, the flow's recent_totals field. See bpf/flow/totals.h. */
+    /**
+     * Returns the flow's packet and byte counts. The data path counts in the flow record, and moves the counts to the
+     * BPF map {@code totals} before they overflow. This method adds both parts. See bpf/flow/totals.h.
+     *
+     * @param recent the counts that are still in the flow record, in its field {@code recent_totals}
+     */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());
         if (!totals.lookup(key, counted)) {

@@ -61,9 +61,11 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target. The number comes from a table scan, which is
-     * cached for a second. If the cache has expired but the {@link #PAUSE} between scans has not, returns the count for
-     * all proxies instead.
+     * Returns the number of half-open flows from one proxy to a target. Counting by proxy needs a scan of the flow
+     * table, whose result is reused for one second.
+     *
+     * <p>To limit CPU use, the next scan must wait {@link #PAUSE} times as long as the last scan took. While it waits
+     * and there is no fresh result, this method overestimates: it returns the target's count for all proxies.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {

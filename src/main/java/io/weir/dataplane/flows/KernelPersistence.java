@@ -31,7 +31,10 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** A new entry from a peer is backdated by this many jiffies, so that it is not mistaken for a local change. */
+    /**
+     * Recently changed entries are sent to the peers. An entry that came from a peer must not be sent back, so its time
+     * of change is set this many jiffies in the past.
+     */
     private static final int LONG_AGO = 1 << 24;
 
     @Override

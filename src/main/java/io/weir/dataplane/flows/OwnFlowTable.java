@@ -49,7 +49,8 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // The flow table's id must survive a resize, which replaces the flow map. So use the id of the targets map.
+        // Peers take a new table id to mean that this node has lost its flows. A resize replaces the BPF map of flows
+        // but loses none, so that map's id is unsuitable. Use the id of the map of targets, which a resize keeps.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 

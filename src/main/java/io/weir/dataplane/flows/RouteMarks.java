@@ -74,7 +74,10 @@ public final class RouteMarks {
         }
     }
 
-    /** Finds a flow's copy in {@code table}. The TCP sequence offset must match, as the port may have been reused. */
+    /**
+     * Finds the record to which a flow was copied in the new flow table. A newer connection may have the same addresses
+     * and ports, so also compare the offset by which Weir shifts the connection's TCP sequence numbers.
+     */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));

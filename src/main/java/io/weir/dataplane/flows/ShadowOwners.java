@@ -98,8 +98,8 @@ final class ShadowOwners {
     }
 
     /**
-     * Stores the id of the peer's flow table. Does nothing if no number is free for the peer, because such a peer's
-     * flows are not stored either.
+     * Stores the id of a peer's flow table. Only a limited number of peers can be stored. For any further peer this
+     * method does nothing, because that peer's flows are not stored either.
      */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));

@@ -34,8 +34,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final LongSupplier nanos;
 
     /**
-     * The configured targets that no peer's flow uses. The set of used targets is not stored, because it has no size
-     * limit: peers' flows can also use targets that are not configured here.
+     * The result of the last scan: the configured targets without replicated flows. Storing the targets with such flows
+     * instead could take unlimited memory, because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 

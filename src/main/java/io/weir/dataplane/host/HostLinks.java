@@ -53,10 +53,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
             "am65-cpsw-nuss",
             "cpsw");
 
-    /**
-     * The tun driver accepts redirected frames even without an XDP program of its own. The veth driver does too, but
-     * only if its other end has XDP or GRO. Weir cannot query that end, so {@link #takesFrames} excludes veth.
-     */
+    /** The tun driver accepts XDP redirects even if the device has no XDP program attached. */
     private static final String TUN = "tun";
 
     public static HostLinks read() {
@@ -171,6 +168,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     static boolean takesFrames(String driver, boolean runsNative) {
+        // veth is left out: it accepts redirects only if its other end has XDP or GRO, which Weir cannot query.
         return driver.equals(TUN) || (runsNative && REDIRECT_DRIVERS.contains(driver));
     }
 

@@ -138,7 +138,7 @@ public final class HostRecord {
         entries(NAMESPACE).forEach(this::remove);
     }
 
-    /** The records of other data paths that are attached in this network namespace. */
+    /** Returns the host records of the other Weir instances that are attached in this network namespace. */
     public List<HostRecord> others() {
         return pinned().stream()
                 .filter(other -> !other.equals(pinPath))

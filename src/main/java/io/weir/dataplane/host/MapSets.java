@@ -46,7 +46,10 @@ public final class MapSets {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** Returns the directory of pinned maps with this build's ABI. During a migration, prefers {@code HASH_next}. */
+    /**
+     * Returns the directory of the pinned maps whose layouts match this build. An unfinished migration can leave two
+     * such directories. The result is then the migration's destination, whose name ends in {@code _next}.
+     */
     public Optional<Path> own() {
         return Optional.of(next())
                 .filter(Files::isDirectory)

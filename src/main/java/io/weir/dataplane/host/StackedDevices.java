@@ -61,8 +61,11 @@ public final class StackedDevices {
     }
 
     /**
-     * Restores the original {@code route_localnet} sysctl of keepalived's macvlans on an interface. Call this before
-     * detaching the data path, because afterwards nothing drops packets with spoofed loopback addresses.
+     * Undoes Weir's change of the sysctl {@code route_localnet} on the macvlans that keepalived created on an
+     * interface.
+     *
+     * <p>Call this before detaching the data path. The sysctl makes the kernel accept packets with 127.0.0.0/8
+     * addresses from the network, and only the data path drops the spoofed ones.
      */
     public List<String> closeLocalnet(String name) {
         return above(Set.of(name))
@@ -77,10 +80,12 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is a macvlan that keepalived created. {@code route_localnet} is safe only on such a device. The
-     * macvlan is in private mode, so every packet for it first passes the data path, which drops spoofed loopback
-     * addresses. Other devices can receive packets that bypass the data path: a bridge from its other ports, and an
-     * ordinary macvlan from its sibling macvlans.
+     * Whether this is a macvlan that keepalived created.
+     *
+     * <p>Enabling {@code route_localnet} on a device is safe only if all its packets pass the data path, which drops
+     * spoofed loopback addresses. That is true of keepalived's macvlans, because they are in private mode. It is not
+     * true of a bridge, which also receives from its other ports, or of an ordinary macvlan, which also receives from
+     * its siblings.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

@@ -16,10 +16,12 @@ import java.util.Optional;
 public record CheckTable(BpfMap checks) {
 
     /**
-     * Registers a health check that will connect from the local port {@code ownPort} to the target. The data path sends
-     * the check's packets to the target with the VIP as their destination. See {@code bpf/output/check.h}.
+     * Registers a health check that will connect from the local port {@code ownPort} to the target. With direct server
+     * return, clients' packets reach the target still addressed to the VIP. The data path rewrites the check's packets
+     * to look the same. See {@code bpf/output/check.h}.
      *
-     * @param client the source address for those packets; needed only if the target and the VIP differ in IP version
+     * @param client the source address of the rewritten packets; needed only if the target and the VIP differ in IP
+     *     version
      */
     public void put(
             int ownPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {

@@ -286,9 +286,13 @@ public final class Counters implements DataPathCounts {
     }
 
     /**
-     * Reads the flow table's usage for the metric {@code lb_table_entries}. That metric counts an established flow as
-     * two entries. The number of half-open flows is a few seconds old, because it comes from the last expiry scan.
-     * Idle and deleted connections count too. Each handshake and each {@code :per-datagram} flow is one half-open flow.
+     * Reads the flow table's usage for the metric {@code lb_table_entries}.
+     *
+     * <p>"flows" has two entries for each established connection. An idle or deleted connection is included until its
+     * record is removed from the table.
+     *
+     * <p>"half_open_flows" has one entry for each TCP handshake and each {@code :per-datagram} flow. This count is a
+     * few seconds old, because it comes from the last expiry scan.
      */
     @Override
     public Map<String, Table> tables() {

@@ -36,8 +36,9 @@ final class HandshakeCounters {
     }
 
     /**
-     * Adds the handshakes from the overflow map. The map is large, so it is read only if {@link #addSlots} has found a
-     * target whose slots are all taken. Call addSlots first.
+     * Adds the handshakes that did not fit into a target's own counters. Those counters have slots for only a few
+     * proxies, and further proxies are counted in the map {@code connections}. That map is large, so it is read only if
+     * some target has no free slot. Call {@link #addSlots} first, because it detects that case.
      */
     void addProxiesWithoutSlot(Function<String, BpfMap> maps) {
         if (!hasFullSlots) {

@@ -92,8 +92,9 @@ public final class HostTables {
     }
 
     /**
-     * Whether XDP redirects to the NIC are suspended. A suspension begins when this method finds the NIC's
-     * LINK_REDIRECT flag cleared. The BPF program {@code weir_lost} clears the flag when the NIC refuses a frame.
+     * Whether redirecting frames to this NIC with XDP is suspended. When the NIC refuses a redirected frame, the BPF
+     * program {@code weir_lost} clears the NIC's LINK_REDIRECT flag. This method notices the cleared flag and starts
+     * the suspension.
      */
     private boolean isRefusing(int index) {
         long now = System.nanoTime();

@@ -99,7 +99,7 @@ final class ServiceTable {
         return found;
     }
 
-    /** Returns the source NAT addresses that listeners use, as keys of the BPF map {@code sources}. */
+    /** Returns the indices of the entries in the BPF map {@code sources} (NAT addresses) that listeners refer to. */
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
         List.of(services, ranges)

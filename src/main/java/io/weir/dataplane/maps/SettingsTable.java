@@ -40,10 +40,10 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Writes the settings that the data path needs before its first packet.
+     * Writes the settings that the data path needs before its first packet. If the flow table was created for a
+     * different :max-connections than {@code sizes} has, the table keeps its existing flow limits.
      *
-     * @param buckets the flow table's actual number of buckets. It differs from {@code sizes.buckets()} if the table
-     *     was created for another :max-connections. In that case, flow limits that are already set stay unchanged
+     * @param buckets the number of buckets in the existing flow table
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -69,8 +69,9 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which the table is nearly full. As the table approaches this count, the data path stops
-     * keeping idle flows past their timeout. It also leaves new UDP flows unconfirmed, so that they can be evicted.
+     * Sets the flow count at which the table is nearly full. Near this count, the data path saves room in two ways. It
+     * removes idle flows as soon as they time out, although it normally keeps them longer. And it treats new UDP flows
+     * like half-open connections, which other flows may evict.
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
@@ -143,8 +144,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Reads the parameters from the map {@code settings}. The components {@code guarded}, {@code retiring} and
-     * {@code maxConnections} of the result are empty, because other maps store them.
+     * Reads the data path's parameters from the map {@code settings}. The parameters for individual interfaces and
+     * targets are stored in other maps, so they are empty in the result.
      */
     public Image.Parameters parameters(Jiffies jiffies) {
         long flags = read(NodeAbi.Settings.FLAGS);

@@ -48,8 +48,9 @@ final class SniTable {
     }
 
     /**
-     * Notes that a listener was removed, so that the next SNI route change deletes the counters of removed proxies. One
-     * cleanup is enough, because a configuration change removes all listeners before any route.
+     * Notes that a proxy may have been removed along with its listener, leaving its SNI counters behind. The next write
+     * of an SNI route deletes such counters. A configuration change removes all listeners before it removes any route,
+     * so one cleanup covers the whole change.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;

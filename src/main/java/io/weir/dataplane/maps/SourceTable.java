@@ -30,7 +30,10 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /** How long a newly assigned address number is safe from reuse, so that the caller has time to store it. */
+    /**
+     * After an address is given a number (its index in the map), the number is not reused for at least this long. This
+     * gives the caller time to store the number in a flow, listener or target.
+     */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -41,7 +44,8 @@ public final class SourceTable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param used supplies the numbers that flows, listeners or targets still use; called only when the table is full
+     * @param used supplies the indices of the addresses that flows, listeners or targets still use. It is called only
+     *     when the table is full, to find an entry that can be reused
      */
     public SourceTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> used) {
         this.sources = maps.apply(MapShape.SOURCES);
@@ -52,7 +56,7 @@ public final class SourceTable {
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
 
-    /** Creates a table that never frees the number assigned to an address. For callers that add few addresses. */
+    /** Creates a table that never removes an address to make room for another. For callers that add few addresses. */
     public SourceTable(Function<String, BpfMap> maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }

@@ -110,7 +110,10 @@ final class MapCopy {
         return (map.info().flags() & MapInfo.MMAPABLE) != 0 && map.valueSize() == Long.BYTES;
     }
 
-    /** Copies counters into a map that is not in use yet. Skipped fields keep their values in the destination. */
+    /**
+     * Copies counters into a map that is not in use yet. Fields that were excluded from the copy when this object was
+     * created keep the values that they have in the destination map.
+     */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);

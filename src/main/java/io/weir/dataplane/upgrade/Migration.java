@@ -24,13 +24,19 @@ import java.util.function.Predicate;
 
 /**
  * Copies BPF maps of another size or version to new maps while traffic continues. Java does not write the flows
- * directly. It sends commands to the new BPF programs, which insert and count the flows.
+ * directly. It sends commands to the new BPF programs, which insert and count the flows. There are three steps:
  *
- * <p>A first pass copies everything. Then the new programs replace the old ones (the "switch"). A second pass copies
- * the flows that began or closed in the meantime. That pass skips older established flows, so as not to revive any that
- * ended after the switch. The copy of a busy flow may therefore miss its last second of updates.
+ * <ol>
+ *   <li>A first pass copies everything.
+ *   <li>The new programs replace the old ones (the "switch").
+ *   <li>A second pass copies the flows that began or closed since the first pass.
+ * </ol>
  *
- * <p>Expiry is paused during the copy, except in old maps of another version (see {@link #closeEnded}).
+ * <p>The second pass does not copy established flows again, because that could revive a flow that ended after the
+ * switch. As a result, the copy of a busy flow may lack its last second of updates.
+ *
+ * <p>Flow expiry is paused during the copy. Maps of another Weir version cannot be paused, so {@link #closeEnded}
+ * handles the flows that expire in them.
  */
 final class Migration {
 
@@ -200,7 +206,10 @@ final class Migration {
         batch.run();
     }
 
-    /** Returns a clock in jiffies. A single timestamp is not enough, because copying the flows takes seconds. */
+    /**
+     * Returns a supplier of the current time in jiffies. Each copied flow is written with the current time, and a copy
+     * takes seconds, so the time cannot be read just once.
+     */
     private LongSupplier clock() {
         long began = commands.now();
         long read = System.nanoTime();
@@ -209,11 +218,13 @@ final class Migration {
     }
 
     /**
-     * Closes each copied flow whose original has since expired in the old maps. Call {@link #complete} on all
-     * migrations first. Does nothing if the new flow table was in use before the copy. Flows that began in that table
-     * have no original, and would be mistaken for expired flows.
+     * Closes the flows that expired in the old maps after they had been copied to the new table. Call {@link #complete}
+     * on all migrations first.
      *
-     * @param earlier one migration per old set of maps; an interrupted upgrade leaves flows in several sets
+     * <p>A flow counts as expired if no old map has it any more. That test would wrongly close flows that began in the
+     * new table. So this method does nothing if the new table was already in use before the copy.
+     *
+     * @param earlier the migrations from all old sets of maps. There can be several sets after an interrupted upgrade
      * @param switched the time when the new programs began to replace the old ones, in jiffies
      */
     void closeEnded(List<Migration> earlier, long switched) {

@@ -25,7 +25,10 @@ import java.util.function.Consumer;
  */
 final class PairedFlows implements EarlierFlows {
 
-    /** To save a lookup, an established flow's reply entry is not read if the client was active this recently. */
+    /**
+     * An established flow is busy if its client sent a packet within this many seconds. For a busy flow, only the
+     * client-to-target entry is read, which saves the lookup of the target-to-client entry.
+     */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;
@@ -136,7 +139,8 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    replied ? number(value, "proxy") : 0, // in replies, "proxy" holds the ACK's low bytes
+                    // The entry for the reply direction reuses its field "proxy" to store the ACK number's low bytes.
+                    replied ? number(value, "proxy") : 0,
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),

@@ -25,8 +25,9 @@ import java.util.stream.Collectors;
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * The fields of a flow record in Weir's second release, as name:size. The last one is "pad" (always 0) in builds
-     * without SNI routing. An upgrade can read this layout because the fields that it copies have not moved.
+     * Matches the layout of a flow record in Weir's second release, written as name:size for each field. The final byte
+     * is "scales" in builds with SNI routing, and zero padding in the others. All fields that an upgrade needs are at
+     * the same offsets as in the current layout.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
@@ -62,8 +63,8 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     /**
-     * Whether the record has the current layout. The layout of Weir's third release also counts: it lacks only the
-     * bit field {@code probes} in the {@code owner} byte, and an upgrade does not copy {@code probes}.
+     * Whether a flow record can be read with the current layout. This is also true for Weir's third release. Its
+     * records lack only the field {@code probes}, which an upgrade does not read.
      */
     private static boolean isCurrentLayout(Layout record) {
         Layout current = FlowAbi.Flow.LAYOUT;

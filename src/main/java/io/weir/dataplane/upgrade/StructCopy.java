@@ -57,7 +57,10 @@ final class StructCopy {
         return new StructCopy(pieces);
     }
 
-    /** Whether the old field is a little-endian integer, and the new field is an integer or a byte array. */
+    /**
+     * Whether a number can be copied to a field of another width by copying its first bytes. This works if the old
+     * field is a little-endian integer, and the new field is a little-endian integer or a byte array.
+     */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1

@@ -36,21 +36,26 @@ import java.util.stream.Stream;
  * MADE       the new set is pinned, but nothing uses it
  * COPIED     the flows are copied to the new set
  * ANNOUNCED  programs may now use the new set
+ *            (after a crash before this step, the next start removes the new set)
  * REPLACED   one hook's program was replaced
  * EXPIRY     the expiry timer runs on the new set
  * COMPLETED  the flows established since the first copy are copied too
+ *            (after a crash between ANNOUNCED and RETIRED, the next start merges the flows of both sets)
  * RETIRED    the old sets are no longer read
+ *            (after a crash from here on, the next start removes the old sets)
  * ENFORCED   the new set is renamed to be the active set
  * TIDIED     the old sets are removed
  * </pre>
  *
- * If the process is killed after any step, the attached programs keep forwarding. The next start sees from the
- * directory names of the {@link MapSets} how far the takeover got. If the takeover stopped before ANNOUNCED, the new
- * set is removed. If it stopped after RETIRED, the old sets are removed. Otherwise the flows of both sets are merged.
+ * The attached programs keep forwarding if the process crashes at any step. The next start sees from the directory
+ * names of the {@link MapSets} how far the takeover got.
  *
- * <p>Flow expiry is paused until RETIRED or a timeout, so that no flow expires in both sets and is counted twice.
- * A flow established just after COPIED is missing from the new set until COMPLETED. If the flow's listener has a
- * VIP, the next packet recreates the flow, and hashing selects the same target.
+ * <p>Flow expiry is paused until RETIRED, so that no flow expires in both sets and is counted twice. If the process
+ * crashes, the pause ends by itself within 60 seconds.
+ *
+ * <p>A flow that begins just after COPIED is missing from the new set until COMPLETED. If its listener is configured
+ * with a VIP, the flow continues anyway: such a listener accepts packets in mid-connection, and hashing selects the
+ * same target again.
  */
 public final class Takeover implements AutoCloseable {
 
@@ -102,12 +107,13 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Runs all steps of the takeover.
+     * Replaces the attached BPF programs with the new ones, and copies the flows to new maps if necessary.
      *
-     * @param own the pinned maps that have this build's ABI; may be empty
-     * @param adopted the names of the pinned maps that the new programs reuse
-     * @param others the other pinned sets of maps that have flows
-     * @return the tick rate of the BPF clock
+     * @param own the pinned maps whose layouts match this build; may be empty
+     * @param adopted the names of those maps in {@code own} that the new programs use as they are, without a copy
+     * @param others the maps that another version or an interrupted upgrade has left, and that may hold flows
+     * @return the kernel's tick rate (HZ), which is determined here because the new programs need their timeouts in
+     *     ticks
      */
     Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
 
@@ -239,8 +245,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // The tick rate can be measured only while the expiry timer runs, but that timer needs its timeouts in ticks.
-        // So start with the highest possible rate, and then write the timeouts again with the measured rate.
+        // Measuring the tick rate requires a running expiry timer. The timer needs timeouts in ticks, so first assume
+        // the highest possible rate, with which no flow expires early. Correct the timeouts after measuring.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies found = Jiffies.at(now(), System.nanoTime());

@@ -26,7 +26,8 @@ import java.util.Set;
  * @param halfOpenShare the fraction of its weight that the target gets while its circuit is half-open
  * @param recoveryPercent the percentage of its weight that the target gets during slow start; otherwise 100
  * @param keepsDatagrams whether the target keeps its existing UDP clients while it is drained
- * @param doubt the reason if the target is unhealthy although it has not failed this node's checks; otherwise NONE
+ * @param doubt REPORTED if the target counts as unhealthy only because a peer says so, UNCHECKED if it still awaits its
+ *     first health check, and otherwise NONE
  */
 public record Adjustment(
         List<Exclusion> exclusions,

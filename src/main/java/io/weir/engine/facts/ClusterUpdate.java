@@ -47,7 +47,10 @@ public record ClusterUpdate(
         this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
     }
 
-    /** Creates an update for kinds of state that are no longer shared. It discards what peers reported for them. */
+    /**
+     * Creates the update to apply when this node stops sharing some kinds of state, such as health or drains, with its
+     * peers. The update makes the engine forget the peers' reports of those kinds.
+     */
     public static ClusterUpdate without(NodeId self, Set<Kind> unshared) {
         return new ClusterUpdate(
                 self,

@@ -16,8 +16,8 @@ final class ConditionCopies {
     private ConditionCopies() {}
 
     /**
-     * Returns the targets whose current weight may differ from their configured weight. A target whose only condition
-     * is a passing health check is left out, because there may be very many such targets.
+     * Returns the targets whose current weight may differ from their configured weight. These are the targets that are
+     * unhealthy, or that have a health override, a circuit breaker state, a drain or a slow start.
      */
     static Set<ProxyTarget> adjusted(Conditions conditions) {
         Set<ProxyTarget> all = new HashSet<>(conditions.forced().keySet());

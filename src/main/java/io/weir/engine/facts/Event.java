@@ -163,7 +163,10 @@ public sealed interface Event {
         }
     }
 
-    /** Reports an observed state. It cannot be refused, unlike a command. Queued facts of one type are merged. */
+    /**
+     * An event that reports something observed, such as a health check result. The engine never refuses a fact. If
+     * several facts of one type wait in the queue, they are merged into one.
+     */
     sealed interface Fact extends Event {
         /** Merges this event with an older queued event of the same type. By default, the older event is discarded. */
         default Fact after(Fact earlier) {
@@ -247,8 +250,10 @@ public sealed interface Event {
     record Discovered(Map<String, Listing> sources) implements Fact {}
 
     /**
-     * Lists the targets that replicated TCP connections use, but that have no index in this node's BPF target map. This
-     * node can take over such a connection only after the target has an index.
+     * Reports that TCP connections replicated from a peer were stored, and asks for their targets to be added to this
+     * node's BPF target map. This node can take over a connection only if its target is in that map.
+     *
+     * @param targets the targets that are missing from the map
      */
     record ReplicasStored(Set<Endpoint> targets) implements Fact {
 

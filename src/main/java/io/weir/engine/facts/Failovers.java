@@ -45,8 +45,8 @@ public final class Failovers {
     }
 
     /**
-     * Drains the targets that a backup has replaced, and ends such drains for targets that are needed again. Returns
-     * the same state instance if nothing changes.
+     * Drains each failed target whose traffic has moved to a backup target, so that the traffic does not move back.
+     * Ends such a drain when the target is needed again. Returns the same state instance if nothing changes.
      *
      * @param planned the proxies with the weights that were computed for this state
      */
@@ -73,14 +73,14 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> sort(proxy.name(), groups.next(), targets, needed, replaced));
+        // A drain applies to all groups of the proxy. Keep it while any group has replaced the target with a backup.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
 
     /**
-     * Adds each target of a group to {@code needed} if it must serve traffic, or to {@code replaced} if a backup serves
-     * in its place. If one group needs a target and another group has replaced it, the target stays drained, because a
-     * drain applies to all groups of the proxy.
+     * Sorts the targets of one group. A target that must serve traffic is added to {@code needed}. A target whose
+     * traffic a backup target has taken over is added to {@code replaced}.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
@@ -109,9 +109,11 @@ public final class Failovers {
     }
 
     /**
-     * Whether a target counts as failed cluster-wide. A failure seen only by this node must not drain the target.
+     * Whether a target's failure is certain enough to drain the target. A drain affects all nodes, so a failed health
+     * check normally counts only if a peer sees the failure too.
      *
-     * <p>A second node must confirm the failure, unless no peer is alive, health is not shared or the circuit is open.
+     * <p>This node decides alone if it has no live peer, if it does not share health results, if an operator has marked
+     * the target down, or if the target's circuit breaker is open.
      */
     private boolean hasFailedForAll(ProxyTarget target) {
         Cluster.Sync sync =

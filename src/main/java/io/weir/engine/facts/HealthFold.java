@@ -31,8 +31,8 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // An empty change means that the target is no longer checked, so drop its result. Keep the status UNKNOWN,
-            // because the target may have been added again and be waiting for its first check.
+            // An empty change means that the target's checks have stopped, so drop its result. The exception is a
+            // target that awaits its first check (status UNKNOWN): it may just have been removed and added again.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -90,11 +90,11 @@ final class HealthFold {
     }
 
     /**
-     * Marks new targets as unchecked, so that they get no connections before their first health check. Requires that
-     * {@code state.desired()} is present.
+     * Marks the targets in {@code added} as unchecked, so that they get no connections before their first health check.
+     * Requires that {@code state.desired()} is present.
      *
-     * <p>Only added targets are marked. Turning checks on therefore takes no serving target out before its first
-     * result.
+     * <p>Existing targets are not marked. If health checks are turned on for them, they keep serving until a check
+     * fails.
      */
     static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
         Desired desired = state.desired().orElseThrow();
@@ -166,7 +166,8 @@ final class HealthFold {
             } else if (after.isPresent() && isDown(before, state.checks().doubt(target))) {
                 backSince.put(target, now);
             } else if (state.checks().is(target, Status.UNKNOWN)) {
-                backSince.replace(target, now); // a discovered target's slow start counts from its first check
+                // This is the target's first check result. If it has a slow start pending, restart that from now.
+                backSince.replace(target, now);
             }
         }
         return state.with(results).with(state.conditions().withHealth(health).withBackSince(backSince));

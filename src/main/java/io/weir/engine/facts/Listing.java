@@ -17,7 +17,10 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
 
     public static final Listing EMPTY = new Listing(List.of(), Set.of());
 
-    /** The default weight of a discovered target. It also stands for 100 % in {@link Member#asTarget}. */
+    /**
+     * The weight of a discovered target whose source gives none. {@link Member#asTarget} also uses this constant as the
+     * divisor for a percentage.
+     */
     public static final int DEFAULT_WEIGHT = 100;
 
     public Listing {

@@ -50,7 +50,10 @@ public record Observed(
         return new Observed(links, paths, names, former, other);
     }
 
-    /** Returns the discovered targets of a destination. Empty if the destination is an address or a host name. */
+    /**
+     * Returns the targets found in the SRV records or the file that {@code destination} names. Empty if it names an IP
+     * address or a host instead.
+     */
     public Listing listing(Destination destination) {
         return destination instanceof Destination.Named named
                 ? sources.getOrDefault(named.host(), Listing.EMPTY)

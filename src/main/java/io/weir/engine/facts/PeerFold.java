@@ -31,7 +31,8 @@ final class PeerFold {
                 case HEALTH -> HealthFold.withoutReports(next, now);
                 case CIRCUIT -> withoutPeerCircuits(next, update.self());
                 case DRAIN -> withoutPeerDrains(next, update.self(), now);
-                case FORCED -> next; // nothing to do: FactExchange itself cancels the peers' health overrides
+                // FORCED is an operator's health override. HealthTrust.stopSharing() removes those of the peers.
+                case FORCED -> next;
             };
         }
         Set<ProxyTarget> present = ConfiguredTargets.of(next.desired().get(), next.observed());

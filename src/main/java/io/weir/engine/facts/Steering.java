@@ -8,8 +8,9 @@ import java.util.Map;
  * Temporary weights for the new connections of one proxy, while {@code weir rebalance} runs. They are neither stored
  * nor sent to peers.
  *
- * @param byWeights maps the effective weights of a group to the weights that replace them. After any change of the
- *     effective weights, such as a failure or a drain, the key no longer matches and the group is no longer steered
+ * @param byWeights maps a target group's normal weights to its temporary weights, for example {a=50, b=50} to {a=20,
+ *     b=80}. If a failure or a drain changes the normal weights, the lookup finds nothing, and the group stops using
+ *     temporary weights
  */
 public record Steering(Map<Map<Endpoint, Integer>, Map<Endpoint, Integer>> byWeights) {
 

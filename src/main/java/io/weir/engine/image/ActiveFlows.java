@@ -41,6 +41,6 @@ public interface ActiveFlows {
      */
     Map<Integer, Duration> oldestFlows();
 
-    /** Returns the highest number of any proxy that may still have connections, even a removed proxy; 0 if none. */
+    /** Returns the highest proxy id that may still have connections, even if that proxy was removed; 0 if none. */
     int highestProxy();
 }

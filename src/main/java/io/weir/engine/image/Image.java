@@ -149,11 +149,12 @@ public record Image(
      *
      * @param ranges one bit for each block of 1,024 ports that overlaps a listener's port range
      * @param hashKey the secret key of the hash that chooses a target
-     * @param onlyDsr whether all proxies use direct server return (DSR). If so, DSR flows may fill the flow table
+     * @param onlyDsr whether all proxies use direct server return. If so, the flow table reserves no room for NAT
+     *     connections
      * @param guarded the interfaces that drop packets addressed directly to a target instead of to a listener
      * @param maxConnections the connection limits of targets, by index
-     * @param retiring the interfaces that have no listener left, but stay attached until their connections end. The
-     *     value holds the ids of the proxies that listened on the interface and still exist
+     * @param retiring has a key for each interface that has lost its listeners, but stays attached for its open
+     *     connections. The value is the set of ids of the existing proxies that used to listen there
      */
     public record Parameters(
             Settings.Timeouts timeouts,

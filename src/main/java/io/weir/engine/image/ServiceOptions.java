@@ -46,8 +46,8 @@ public record ServiceOptions(
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * The default wait for a ClientHello if the client is rejected on timeout. The wait is long, because browsers open
-     * connections before they need them.
+     * The default ClientHello timeout for a proxy with {@code :when-no-name :reject}. It is long, because browsers open
+     * connections before they need them, and a timeout would reject those connections.
      */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 

@@ -55,7 +55,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Avoid the cost of listing all targets if possible: a target with a check result cannot have been removed.
+        // Forget the targets that were removed. Listing all configured targets is slow, so skip it if every tracked
+        // target still has a health result. Removing a target would also have removed its result.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.configuredTargets().ifPresent(periods.keySet()::retainAll);
         }

@@ -28,7 +28,12 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach, or a failed detach if {@code wanted} is empty. The backoff ends if {@code wanted} changes. */
+    /**
+     * A failure to attach to or detach from an interface.
+     *
+     * @param wanted the attachment that was requested; empty for a detach
+     * @param backoff delays retries of the same request. A different request is tried at once
+     */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;

@@ -121,7 +121,10 @@ final class PeriodicCounts {
         };
     }
 
-    /** Counts a target's connections. Returns 0 on a read error, so that a drain requested by a peer still starts. */
+    /**
+     * Counts a target's connections for a drain that a peer has requested. Returns 0 if the counters cannot be read,
+     * because an exception would prevent the drain from starting.
+     */
     private long connectionsOrZero(ProxyTarget target, Numbers numbers) {
         try {
             return connections(Optional.of(target.proxy()), target.endpoint(), numbers)
@@ -154,9 +157,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections that have an outdated proxy id, by target index. A proxy gets a new id when its listener
-     * changes, but its connections keep the old id. The old id no longer identifies the proxy, so a drain of the target
-     * in any proxy must wait for these connections.
+     * Counts the connections whose proxy id is no longer in use, by target index. They exist because a proxy gets a new
+     * id when its listener changes, while its connections keep the old id. It is then unknown which proxy they belong
+     * to. To be safe, every proxy that drains the target waits for them.
      */
     private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));

@@ -111,8 +111,9 @@ final class Reconciliation {
     }
 
     /**
-     * Applies events to the state. Events from peers are applied first. The second {@code begin()} excludes the
-     * resulting changes from the next update to the peers, so that they are not echoed back.
+     * Applies events to the state, starting with those from peers. Changes that came from peers must not be sent back.
+     * {@code peerUpdates} sends only the changes made since its last {@code begin()}, so that method is called again
+     * after the peers' events.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -177,7 +178,8 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            // Free the indices of idle targets only in the first batch, whose commands may put them back into use.
+            // Only the first batch may free the idle targets. Its commands can put those targets back into use, so the
+            // set "idle" is out of date for later batches.
             Set<Integer> first = idle;
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);

@@ -43,8 +43,12 @@ final class GroupNumbers {
     private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
 
     /**
-     * Starts from the previous assignment, {@code before}. {@code inMaps} has all group numbers that are in the BPF
-     * maps. {@code unclaimed} has the groups that have a number, but that no listener or route uses yet.
+     * Starts a new assignment of the numbers that identify target groups in the BPF maps.
+     *
+     * @param before the previous assignment
+     * @param inMaps the numbers that the BPF maps still contain, and that therefore cannot be reused yet
+     * @param unclaimed the groups that were found in the maps after a restart. They are freed unless a listener or
+     *     route claims them
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, Set<GroupKind> unclaimed, TableNumbers tables, long now) {
         this.inMaps = inMaps;

@@ -161,7 +161,9 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             } else if (endpoint.hasPort()
                     && endpoint.port() != proxy.listen().port()
                     && proxy.directReturn().isPresent()) {
-                candidate = candidate.excluded(OTHER_PORT); // validation catches this only for configured targets
+                // Direct server return cannot change the port. Validation refuses a configured target with another
+                // port, but it cannot see discovered targets.
+                candidate = candidate.excluded(OTHER_PORT);
             }
             places.add(new Place(
                     target,
@@ -191,8 +193,14 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     }
 
     /**
-     * Whether a drained target keeps its UDP flows and session persistence entries. FTP needs the entries to survive a
-     * drain: an open control connection can still start data connections, which must reach the same server.
+     * Whether a target that gets no new clients keeps its existing UDP flows and session persistence entries. It keeps
+     * them in two cases:
+     *
+     * <ul>
+     *   <li>Its drain is still in progress.
+     *   <li>The proxy stores persistence entries, and the target is merely drained or has weight 0. FTP needs this,
+     *       because an open control connection can start data connections, which must reach the same server.
+     * </ul>
      */
     private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();

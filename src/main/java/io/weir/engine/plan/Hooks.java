@@ -71,12 +71,14 @@ public final class Hooks {
     }
 
     /**
-     * Returns the interfaces on which replies from targets arrive. A target on this host replies over lo only if its
-     * flow uses source NAT. That happens with IPv4/IPv6 translation, and in flows taken over from a peer. Without
-     * source NAT, lo is not needed, because the reply is translated as it leaves the host.
+     * Returns the interfaces that Weir must attach to in order to see the targets' replies.
      *
-     * <p>If a reload turns translation off in all proxies, lo is detached. Translated connections to a target on this
-     * host then hang.
+     * <p>A target on this host is a special case. Its replies normally go to the client's address, so Weir sees them as
+     * they leave the host. With source NAT, they can go to a local address instead, and then pass only over lo. Two
+     * kinds of flow therefore need lo: flows between IPv4 and IPv6, and source NAT flows taken over from a peer.
+     *
+     * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, lo is detached. Open connections
+     * between IPv4 and IPv6 to a target on this host then hang.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -84,7 +86,8 @@ public final class Hooks {
         if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // Peers have no flows to a target on this host's 127.0.0.1 or ::1, so only IPv4/IPv6 translation needs lo.
+        // A peer cannot reach a target on this host's 127.0.0.1 or ::1, so no flow to such a target is ever taken over
+        // from a peer. Such a target therefore needs lo only for flows between IPv4 and IPv6.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);

@@ -67,7 +67,8 @@ public record Ids(
     /**
      * The allocation of numeric ids to target groups.
      *
-     * @param numbers the id of each target group, keyed by the group's Maglev tables
+     * @param numbers the id of each target group. A {@link GroupKind} identifies a group by its Maglev lookup tables,
+     *     so groups with the same tables share an id
      * @param uses how many listeners and routes refer to each id
      * @param freed the time at which each id was freed. A packet in flight may still use these ids
      * @param taken the ids that are in use
@@ -130,7 +131,7 @@ public record Ids(
     /**
      * A port that a listener uses or has used.
      *
-     * @param bits the {@link PortBits} flags, which show the protocols for which listeners and targets use the port
+     * @param bits how the port is used, as {@link PortBits} flags: by listeners or by targets, for TCP or for UDP
      * @param targets the indices of the targets that may have flows from this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */

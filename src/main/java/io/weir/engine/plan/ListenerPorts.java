@@ -44,10 +44,11 @@ final class ListenerPorts {
     }
 
     /**
-     * Marks the ports of new listeners, and unmarks the ports of removed listeners that have no flows left.
+     * Updates the bitmap of ports on which the data path handles client packets. Adds the ports of new listeners.
+     * Removes the port of a former listener once its targets have no flows left.
      *
-     * @param claimed for each listener port, the target indices that the added proxies use
-     * @param gone the indices of removed targets that were just freed for reuse
+     * @param claimed maps each port range of the {@code added} proxies to the indices of the targets that serve it
+     * @param gone the target indices that were just freed, and that must no longer be associated with any port
      */
     void settle(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
         Map<PortRange, Integer> marks = new HashMap<>();
@@ -76,7 +77,10 @@ final class ListenerPorts {
         }
     }
 
-    /** Adds the targets that are in no group, because a flow taken over from a peer may use them on any listener. */
+    /**
+     * Returns {@code targets} plus the indices of all targets that the configuration does not list. A flow taken over
+     * from a peer can use such a target. The flow's listener port is unknown, so every port must wait for it to end.
+     */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
         previousTargets.taken().stream()
@@ -122,8 +126,11 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges after a restart. The BPF maps store flags per port, so adjacent ports with
-     * equal flags are merged into one range. Merging starts only in the 1,024-port blocks that {@link #ranges} marked.
+     * Rebuilds the listeners' port ranges from the BPF maps after a restart. The maps store flags for each single port,
+     * so adjacent ports with equal flags are merged into one range.
+     *
+     * <p>The maps also record which blocks of 1,024 ports overlap a range (see {@link #ranges}). A port outside those
+     * blocks never starts a range.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

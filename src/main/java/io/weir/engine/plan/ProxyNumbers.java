@@ -16,9 +16,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while its listener is in the maps. If the
- * listener changes, the proxy gets a new id. Routes are keyed by proxy id, and the old listener needs its routes until
- * it is removed. If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
+ * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id as long as its listener is in the maps.
+ *
+ * <p>If the listener changes, the proxy gets a new id. The reason is that the old and the new listener briefly coexist.
+ * Each needs its own routes, and routes are stored by proxy id.
+ *
+ * <p>If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
  */
 final class ProxyNumbers {
 

@@ -72,7 +72,10 @@ final class ProxyParts {
         return routes;
     }
 
-    /** Maps each listener port range to the indices of its targets. Covers only the recomputed target groups. */
+    /**
+     * Returns the indices of the targets that this planning run has claimed (marked as in use), by listener port range.
+     * Target groups that are unchanged since the previous run claim nothing, so they are not included.
+     */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;
     }
@@ -210,7 +213,13 @@ final class ProxyParts {
             return part;
         }
 
-        /** Plans a source route. {@code last} is its previous plan, whose map keys are kept if {@code sameKeys}. */
+        /**
+         * Computes the BPF map entries of a route that selects targets by client address.
+         *
+         * @param last the previous result for this route, if any
+         * @param sameKeys whether the route's client prefixes are unchanged, so that the keys in {@code last} can be
+         *     reused
+         */
         private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
             List<Cidr> prefixes = state.observed().prefixes(route.source());
             List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
@@ -239,8 +248,10 @@ final class ProxyParts {
         }
 
         /**
-         * @param last this group's part in the previous plan
-         * @param same false if the group has changed from used to unused, or the reverse, since the previous plan
+         * Computes the target indices and Maglev tables of a target group. Returns {@code last} if nothing has changed.
+         *
+         * @param last the previous result for this group, if any
+         * @param same whether {@code served} has the same value as when {@code last} was computed
          * @param served whether a listener or route uses the group; an unused group gets no Maglev tables
          */
         private GroupPart group(

@@ -14,14 +14,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections. Flows
- * do not store their interface, so a flow is assumed to use a retiring interface if two conditions hold. First, the
- * flow began before the last listener was removed. Second, its proxy once listened there or has been deleted.
+ * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
+ *
+ * <p>A flow does not store its interface, so this class has to guess. It considers only flows that began before the
+ * interface lost its last listener. Such a flow keeps the interface attached if the flow's proxy once listened there,
+ * or if that proxy has been deleted.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
- * @param inherited the interfaces that were attached before this process started. Their former listeners are unknown,
- *     so any proxy with a flow from before the start counts as a former listener
+ * @param inherited the interfaces that an earlier process attached. It is unknown which proxies listened there, so
+ *     every proxy with a flow older than {@code startedAt} is assumed to have done so
  * @param startedAt when this process first computed the map contents
  */
 public record Retirements(
@@ -31,8 +33,9 @@ public record Retirements(
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * Recovers the retiring interfaces (attached, but without listeners) from the BPF maps. The maps do not store when
-     * an interface lost its listeners, so each one stays attached until all flows that exist now have ended.
+     * After a restart, reads from the BPF maps which interfaces stay attached only for their open connections. The maps
+     * do not store when an interface lost its last listener, so this is assumed to have happened just now. The
+     * interface may then stay attached longer than necessary, but is never detached too early.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
@@ -110,8 +113,10 @@ public record Retirements(
     }
 
     /**
-     * Returns the BPF hook of each retiring interface, by interface name. Such an interface is never switched to an
-     * explicit XDP mode. If its driver refused that mode, a configuration that does not even name it would fail.
+     * Returns the attachments of the interfaces that stay attached only for old connections, by interface name.
+     *
+     * <p>If the configuration demands a specific XDP mode, these interfaces keep their current mode. Their drivers
+     * might refuse the new mode, and the configuration would then fail because of an interface that it no longer uses.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.desired().orElseThrow().settings().xdpMode();

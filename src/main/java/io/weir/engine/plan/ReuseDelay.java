@@ -29,7 +29,10 @@ public final class ReuseDelay {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /** Returns the target indices whose reuse delay is over. An index is reused only once no flow refers to it. */
+    /**
+     * Returns the indices of the targets to check for remaining flows. These are the removed targets, and the targets
+     * of removed listeners, whose reuse delay has passed. They now wait only for their last flow to end.
+     */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();

@@ -18,15 +18,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Applies {@link Steering} to lookup tables. The effective weights in the node's status do not change.
+ * Applies the temporary weights of {@code weir rebalance} ({@link Steering}) to the lookup tables that select targets.
+ * The node's status still shows the normal weights.
  *
- * <p>The steered tables are in the data path. If the process is killed, steering continues until its next start.
+ * <p>The lookup tables are in BPF maps. If the process is killed, the temporary weights therefore stay in effect until
+ * Weir is started again.
  */
 public final class SteeredTables {
 
     private SteeredTables() {}
 
-    /** Returns the exact effective weights of a group without session persistence, for each of its lookup tables. */
+    /**
+     * Returns the exact effective weights of a group's targets. IPv4 and IPv6 clients have separate lookup tables, so
+     * the list has two elements if their weights differ. The group must not use session persistence.
+     */
     public static List<Map<Endpoint, Integer>> weights(Group group, Proxy proxy, State state) {
         WeightInputs weighing =
                 WeightInputs.of(proxy, state.desired().orElseThrow().settings());

@@ -103,7 +103,8 @@ final class TableNumbers {
                 return identical(slots).orElseGet(() -> allocate(new Slice(offset.getAsInt(), size), slots));
             }
         }
-        // There is no space for a new table. As a last resort, look for an identical existing table of any size.
+        // There is no space for a new table. As a last resort, build the table in each allowed size, and check whether
+        // an identical table already exists and can be shared.
         return demand.sizes().stream()
                 .flatMap(size -> identical(filled(demand, size)).stream())
                 .findFirst()

@@ -68,8 +68,9 @@ final class TargetNumbers {
     }
 
     /**
-     * Assigns an index to the target of a replicated TCP connection, if the map has room. No group refers to this
-     * target, so its index is later freed like that of a removed target.
+     * Makes sure that the target of a TCP connection replicated from a peer has an index, if the map has room. The
+     * index is claimed and released at once. If this node's configuration lacks the target, it is thus treated like a
+     * removed target, which keeps its index until its flows have ended.
      */
     void retain(Endpoint endpoint) {
         if (isKnown(endpoint) || nextFree() < CAPACITY - RESERVED) {
