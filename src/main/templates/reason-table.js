@@ -1,5 +1,5 @@
-// For each reason code of the data path: [its severity while the counter is rising, an explanation with advice].
-// The build generates the rows from bpf/abi/reason.h, and inserts them into src/main/templates/reason-table.js.
+// Maps each reason code of the data path to [severity while its counter is rising, explanation with advice].
+// The rows come from bpf/abi/reason.h. The build adds them to a copy of the template in src/main/templates.
 
 export const REASONS = {
   // GENERATED ROWS

@@ -38,8 +38,9 @@ class LauncherTest {
                 .hasLineCount(1);
     }
 
+    /** If any name on the command line selects a method, Maven skips all nested test classes. */
     @Test
-    void a_list_of_test_names_is_refused_if_maven_would_skip_nested_test_classes() throws Exception {
+    void the_launcher_refuses_to_run_a_class_with_nested_tests_together_with_a_single_method() throws Exception {
         Ended ended = run(List.of("./weir", "test", "SharedNodeTest", "CliTest#any"));
         assertThat(ended.status()).as(ended.output()).isEqualTo(2);
         assertThat(ended.output()).startsWith("weir: test: run 'SharedNodeTest' by itself");
@@ -273,8 +274,8 @@ class LauncherTest {
     }
 
     @Test
-    void as_root_the_launcher_accepts_any_source_tree_inside_a_root_only_directory(@TempDir Path tree)
-            throws Exception {
+    void as_root_the_launcher_accepts_files_of_other_users_if_only_root_can_enter_the_parent_directory(
+            @TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())
                 .isEqualTo("built\n");

@@ -112,10 +112,14 @@ class MaintainerScriptsTest {
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
     }
 
+    /**
+     * The BPF programs may still forward traffic while the service is stopped. Starting the service without any proxy
+     * would interrupt that traffic.
+     */
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void installing_does_not_replace_a_running_data_path_with_an_empty_configuration(String served, boolean starts)
-            throws Exception {
+    void installing_starts_the_service_on_a_forwarding_host_only_if_the_configuration_has_a_proxy(
+            String served, boolean starts) throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
         assertThat(run("postinst", Map.of("STATE", "inactive", "SERVED", served), "configure"))

@@ -8,10 +8,13 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backup targets of a group get traffic. Targets are ranked: primaries first, then backups. If fewer than
- * {@code minTargets} primaries are available, the next rank with an available target gets traffic too. With
- * {@code :failback false}, there are two lower ranks for targets that failed and were replaced: former primaries, then
- * former backups.
+ * Decides which backup targets of a group get traffic.
+ *
+ * <p>Primary targets have the best rank, and backups the second best. If fewer than {@code minTargets} primaries are
+ * available, the next rank that has an available target gets traffic too.
+ *
+ * <p>With {@code :failback false}, a target that has failed and been replaced drops in rank. The full order is then:
+ * primaries, backups, replaced primaries, replaced backups.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -26,8 +29,9 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. A switch to a backup may be permanent, so a target counts as unhealthy only
-         * if it has failed this node's own check. A peer's report or a pending first check is not enough.
+         * Whether the target is available. An unhealthy target still counts as available if only a peer reports the
+         * failure, or if its first check is pending. Such weak evidence must not activate a backup, because with
+         * {@code :failback false} the traffic would never switch back.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();

@@ -9,21 +9,25 @@ import java.util.OptionalLong;
  * The circuit breaker state of a proxy's target. An open circuit excludes a target whose connections fail. Each proxy
  * counts only its own errors. A target without a port has one circuit for all ports of its proxy.
  *
+ * <p>The table shows the next state for each state (row) and {@link Event} (column). The event {@code Counted} delivers
+ * new connection and error counts. The other three events are operator commands. A circuit is "held" if the operator
+ * opened it.
+ *
  * <pre>
- * from        Counted                                           ForceOpen   ForceClose  Reset
- * CLOSED      OPEN on too many errors                           OPEN, held  refused     CLOSED, nothing counted
+ * state       Counted                                           ForceOpen   ForceClose  Reset
+ * CLOSED      OPEN on too many errors                           OPEN, held  refused     CLOSED, counts cleared
  * OPEN        HALF_OPEN after reset-timeout                     OPEN, held  CLOSED      CLOSED
  * OPEN, held  OPEN, held                                        refused     CLOSED      CLOSED
  * HALF_OPEN   OPEN on an error, or if the trial times out;      OPEN, held  CLOSED      CLOSED
  *             CLOSED when the trial connections succeed
  * </pre>
  *
- * <p>Rows are states, and columns are events. Counted is a new sample of connection counts. "Held" means that the
- * operator opened the circuit. PeerOpened and PeerClosed copy a peer's state, including "held", and are never refused.
+ * <p>Two more events, {@code PeerOpened} and {@code PeerClosed}, copy the state from another node, including "held".
+ * They are never refused.
  *
- * <p>The circuit opens when the errors in the sliding window reach both error-threshold and error-rate-threshold.
- * With fewer than min-requests connections in the window, only error-threshold applies. An open circuit counts nothing.
- * If the circuit breaker is disabled on this node, the circuit is closed unless it is held.
+ * <p>The circuit opens when the errors in the sliding window reach both error-threshold and error-rate-threshold. With
+ * fewer than min-requests connections in the window, only error-threshold applies. An open circuit counts nothing. If
+ * the circuit breaker is disabled on this node, the circuit is closed unless it is held.
  *
  * <p>A half-open circuit admits half-open-requests trial connections. It closes if they succeed and no RST follows
  * within {@link #SETTLE_MS}. The target's weight rises during the trial. If too few clients connect, the circuit closes

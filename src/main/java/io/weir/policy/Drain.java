@@ -7,8 +7,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * A drain of one target of a proxy: the target gets no new connections, and existing ones continue. The table gives the
- * next state for each state (row) and {@link Event} (column). Counted reports the number of open connections.
+ * A drain of one target of a proxy: the target gets no new connections, and existing ones continue.
+ *
+ * <p>The table shows the next state for each state (row) and {@link Event} (column). The event {@code Counted} carries
+ * the number of open connections: "Counted 0" means that none is left, and "Counted 1+" that some are.
  *
  * <pre>
  * state      Start      Counted 0   Counted 1+, in time     Counted 1+, timed out    Undrain

@@ -27,7 +27,9 @@ public record Imbalance(List<Load> loads, int absent) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
-        // On a tie in rounding, the busier target gets the extra connection, so one less connection is reset.
+        // Sort the busiest targets first. If the connections do not divide evenly, earlier targets get the larger
+        // share. For example, two equal targets with 7 and 2 connections get 5 and 4, which needs 2 resets instead of
+        // 3.
         List<Integer> unlimited = new ArrayList<>(IntStream.range(0, shares.length)
                 .boxed()
                 .sorted(Comparator.comparing(i -> -loads.get(i).open()))
@@ -66,10 +68,11 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Returns the weights that send new connections to the targets below their share.
+     * Returns temporary weights for a rebalance. A target that already has its share of the connections gets weight 0.
+     * Any other target's weight is the number of connections that it lacks.
      *
-     * @param isLeastConnections whether the proxy uses least connections. That algorithm already prefers the emptiest
-     *     target, so the weights are not raised: a higher weight would overfill the target
+     * @param isLeastConnections whether the proxy uses least connections. If so, a target that lacks connections keeps
+     *     its normal weight. That algorithm already prefers the emptiest target, so a higher weight would overfill it
      */
     public int[] steering(boolean isLeastConnections) {
         int[] surplus = surplus();
@@ -85,9 +88,13 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Splits the slots of a lookup table in proportion to the weights from {@link #steering}, which must not all be 0.
-     * Every target gets at least one slot, so that it keeps its UDP flows and pending handshakes. That slot also keeps
-     * the target available for retries, and for when the other targets are full.
+     * Returns the number of lookup table slots for each target during a rebalance.
+     *
+     * <p>Even a target with weight 0 gets one slot, because the data path treats a target without slots as out of
+     * service. Such a target would lose its UDP flows and pending handshakes. It also could not take retries, or
+     * connections for which the other targets have no room.
+     *
+     * @param steering the temporary weights that {@link #steering} returns; not all 0
      */
     public static int[] slots(int[] steering, int size) {
         return IntStream.of(Apportionment.of(steering, size - steering.length))

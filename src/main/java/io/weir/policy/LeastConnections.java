@@ -5,12 +5,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Adjusts weights so that targets with less load get more new connections. This class remains only for API
+ * Adjusts weights so that targets with fewer connections get more new ones. This class remains only for API
  * compatibility: nodes now do least-connections balancing in the data path.
  *
- * <p>A target's load is its connection count, optionally divided by its weight. Its level is the factor that scales its
- * share of new connections. Each update moves the level a quarter of the way (on a log scale) towards
- * (mean load / load)². An exponent above 2 would balance better, but oscillate.
+ * <p>Each target's weight is multiplied by a factor, called its level. The level of a busy target falls, and the level
+ * of an idle target rises.
  *
  * <p>The levels settle for any connection lifetime, but the balance is not exact. If one target's connections last k
  * times as long as the others, it ends up with ∛k times as many.
@@ -24,7 +23,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     private static final double STEP = 0.25;
     private static final double POWER = 2;
 
-    /** Keeps each level between 1/4 and 4 times the mean level, so that no target is flooded or starved. */
+    /** Limits each target's weight factor to between 1/4 and 4 times the mean, so that none is flooded or starved. */
     private static final double FURTHEST = Math.log(4);
 
     /** Changes below two percent are skipped, because each change rebuilds the Maglev table. */
@@ -37,10 +36,14 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     }
 
     /**
-     * Computes each target's next level from the current loads. The level is the factor that scales its weight.
+     * Updates the factor (level) by which each target's weight is multiplied.
      *
-     * @param loads the targets that may get connections; a new or returning target starts at level 1
-     * @param weighted whether connections are compared relative to weights
+     * <p>The ideal factor is (mean load / load)². For example, a target with twice the mean load should get 1/4. An
+     * exponent above 2 would balance better, but oscillate. Each call moves the factor only a quarter of the way
+     * towards the ideal, measured on a log scale.
+     *
+     * @param loads the targets that may get connections; a new or returning target starts with a factor of 1
+     * @param weighted if true, a target's load is its connection count divided by its weight; otherwise just the count
      */
     public LeastConnections after(Map<Endpoint, Load> loads, boolean weighted) {
         Map<Endpoint, Double> logarithms = new TreeMap<>();

@@ -96,8 +96,9 @@ public final class Maglev {
 
         int[] take(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // Spread each target's quota evenly over the rounds, without a slow division. In each round a target earns
-            // as many credits as its quota. One slot costs "rounds" credits. Unspent credits carry over.
+            // A target should take quota / rounds slots per round, which is usually a fraction. For example, 10 slots
+            // in 4 rounds are taken as 2, 3, 2, 3. "carried" keeps the remainder for the next round. The inner loop
+            // divides by repeated subtraction, because a division is slow.
             int[] carried = new int[quotas.length];
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {

@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 /** Builds the round-robin table. Each target gets slots in proportion to its weight, and they are evenly spaced. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. The data path keeps a list of targets beside the table, with room
-     * for one entry per 16 slots. Each target needs two entries: index and weight (see {@code bpf/select/members.h}).
+     * The table needs this many slots per target, so that the data path has room to list the table's targets. That list
+     * may have one entry for every 16 slots. A target takes two entries (index and weight), hence 2 × 16. See
+     * {@code bpf/select/members.h}.
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 
@@ -66,8 +67,9 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Returns each target's offset (0 to 1) within the gap between its slots. Targets of equal weight get different
-     * offsets, so that they alternate evenly.
+     * Staggers the turns of targets with equal weights, so that they alternate evenly. Returns the delay of each
+     * target's first turn, as a fraction of the interval between its turns. For example, two targets of equal weight
+     * get 0.25 and 0.75.
      */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];

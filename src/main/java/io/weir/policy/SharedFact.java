@@ -94,12 +94,14 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A target's drain state, as nodes exchange it. When a node cancels (undoes) a drain, this affects only the drains
-     * that the node already knows of. A newer drain that another node has started stays in force.
+     * A target's drain state, as nodes exchange it. The target is drained unless its latest drain has been cancelled.
+     *
+     * <p>A drain is identified by its start time, and a cancellation names the drain that it cancels. So a cancellation
+     * cannot end a newer drain that another node has started in the meantime.
      *
      * @param began the start time of the latest known drain, by the clock of the node that started it
      * @param timeout the timeout of that drain
-     * @param undone the start time of the latest drain that was undone
+     * @param undone the start time of the latest cancelled drain; empty if no drain was cancelled
      */
     record Drain(HybridTime began, Duration timeout, Optional<HybridTime> undone) implements SharedFact {
 

@@ -29,11 +29,9 @@ public final class TableSize {
     private TableSize() {}
 
     /**
-     * Returns the possible table sizes, best first. Smaller sizes are fallbacks for when the BPF map is nearly full.
-     *
-     * <p>A single target needs one slot. Otherwise the best size is the smallest entry of {@link #SIZES} that is at
-     * least 4,099 and gives every target 100 slots or more. It is capped at 655,373, or at 262,147 for more than 64
-     * targets. Every smaller size with at least one slot per target is a fallback.
+     * Returns the possible table sizes, best first. The best size is large enough to represent the weights accurately.
+     * The smaller sizes that follow are fallbacks for when the BPF map is nearly full. Every size has at least one slot
+     * per target.
      *
      * @param weights the configured weights of all targets. Include targets that are out of service, so that a failure
      *     or a drain does not change the table size
@@ -49,6 +47,10 @@ public final class TableSize {
                 .toList();
     }
 
+    /**
+     * Returns the smallest of the {@link #SIZES}, from 4,099 up, that gives every target at least 100 slots. If no size
+     * is large enough, returns the largest one allowed (see {@link #MANY_TARGETS}).
+     */
     private static int best(int[] weights) {
         long total = 0;
         int smallest = Integer.MAX_VALUE;

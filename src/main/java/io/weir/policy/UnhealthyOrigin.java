@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Why a target counts as unhealthy although it has not failed this node's own checks. A REPORTED or UNCHECKED target
- * gets new connections only if its group has no healthy target left.
+ * Tells whether a target is only presumed to be unhealthy, and why. Such a target gets new connections only if its
+ * group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** The normal case: the target is healthy, or it has failed this node's own checks. */
+    /** Nothing is presumed: the target's status, healthy or unhealthy, is not in doubt. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,
@@ -17,11 +17,14 @@ public enum UnhealthyOrigin {
     UNCHECKED;
 
     /**
-     * If a group has no healthy target, treats its REPORTED targets as healthy. If the group still has no healthy
-     * target, does the same for its UNCHECKED targets. With {@link WhenNoTarget#REJECT}, UNCHECKED targets stay
-     * unhealthy, because one of them may be unsuitable, such as a database replica instead of the primary.
+     * Puts targets that are only presumed unhealthy back into service, if their group has no healthy target.
+     *
+     * <p>The first choice is the targets that only a peer reports as failed ({@link #REPORTED}). The second choice is
+     * the targets that have not been checked yet ({@link #UNCHECKED}).
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
+     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, unchecked targets are never used. An unchecked target may
+     *     be the wrong kind of server, such as a database replica instead of the primary
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

@@ -124,11 +124,15 @@ public final class Weights {
      * breaker and least connections each scale a target's share. Rounding uses the largest remainder method, and the
      * earlier target wins a tie.
      *
-     * <p>If every target is excluded or half-open, the configured weights apply as a last resort. A target that may
-     * fail is better than none, and a half-open target must not get all the traffic. Targets that are drained,
-     * administratively down, unresolved or without an interface still get 0. With {@link WhenNoTarget#REJECT}, all
-     * excluded targets still get 0, so that clients are rejected and can try elsewhere.
+     * <p>If every target is excluded, the configured weights apply as a last resort, because a target that may fail is
+     * better than none. They also apply if the only targets left have half-open circuits. Otherwise those targets would
+     * get all the traffic while they are still on trial.
      *
+     * <p>The last resort never uses targets that are drained, administratively down, unresolved or without an
+     * interface.
+     *
+     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, an excluded target always gets 0. If no target is left,
+     *     clients are then rejected and can try elsewhere
      * @return the weights in the order of the candidates
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
@@ -156,9 +160,11 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}. There is one exception: in a small group with
-     * {@code whole} below 100, each weight is rounded separately, so that equal weights stay equal. For example,
-     * {@code [1 0 1]} scaled to 3 gives {@code [2 0 2]}.
+     * Scales the weights so that they add up to {@code whole}, or nearly so.
+     *
+     * <p>An exact sum can make equal weights look very different: {@code [1 0 1]} scaled to 3 would be {@code [2 0 1]}.
+     * So if {@code whole} is below 100 and there are at most 8 targets, each weight is rounded separately. The example
+     * then gives {@code [2 0 2]}, although that adds up to 4.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
@@ -210,7 +216,10 @@ public final class Weights {
         };
     }
 
-    /** Explains a healthy target's weight, which can differ from the configured one because of other targets. */
+    /**
+     * Returns the reason to display for the weight of a target that has no problem itself. Its weight can still change,
+     * through least connections or because it takes over traffic from other targets.
+     */
     private static Reason undisturbed(List<Candidate> candidates) {
         if (candidates.stream().anyMatch(candidate -> candidate.connectionsFactor() != 1)) {
             return new Reason.FewestConnections();

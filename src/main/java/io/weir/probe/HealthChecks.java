@@ -18,7 +18,10 @@ import java.util.function.Supplier;
 /** Runs single health checks, each on a virtual thread with its own connection over an ordinary kernel socket. */
 public final class HealthChecks implements AutoCloseable {
 
-    /** The connect timeout in {@link #explain}, which retries a failed check at the target's own address. */
+    /**
+     * With direct server return, a check connects to the VIP on the target. If that fails, {@link #explain} tries the
+     * target's real address, with this timeout.
+     */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
     private final Tls tls;

@@ -99,7 +99,10 @@ public final class HealthProber implements AutoCloseable {
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /** Whether the target itself has failed since it was last healthy, and not only this host's link or route. */
+        /**
+         * Whether a check has failed through the target's fault since the target was last healthy. Failures caused by
+         * this host's own link or route do not count.
+         */
         private boolean hasOwnFailure;
 
         WatchedTarget(Probe probe, Status known) {
@@ -114,7 +117,8 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // The old probe references the old proxy. Always replace it, so that the proxy can be garbage collected.
+            // Replace the probe even if the new one is equal. The old probe references the previous Proxy object, and
+            // would keep that object from being garbage collected.
             probe = other;
         }
     }
@@ -273,8 +277,9 @@ public final class HealthProber implements AutoCloseable {
         long now = clock.getAsLong() / 1_000_000;
         switch (result) {
             case CheckResult.Passed _ -> {
-                // If only this host's link was down, one passed check is enough, as at startup. keepalived may give
-                // this host the VIPs within seconds, long before the healthy threshold would be reached.
+                // A target may be unhealthy just because this host's link was down. In that case, one passed check
+                // makes it healthy again, as at startup. Waiting for the healthy threshold would take too long:
+                // keepalived may move the VIPs to this host within seconds after the link is back.
                 boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasOwnFailure;
                 entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
                 entry.hasOwnFailure &= entry.track.status() != Status.HEALTHY;

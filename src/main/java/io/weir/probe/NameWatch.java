@@ -118,7 +118,10 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Estimates a name's heap use. A former address has no checks or metrics, and counts as 1/4 of an address. */
+    /**
+     * Estimates the heap use of a name's addresses. Addresses that the name no longer resolves to are remembered too.
+     * Each of those counts as 1/4 of an address, because it has no health checks or metrics.
+     */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }

@@ -46,9 +46,11 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy of this check that connects like the proxy's traffic: it sends the proxy's PROXY protocol header,
-     * and with direct server return it connects to the VIP. A check on a port that the proxy does not use is assumed to
-     * test another service. Such a check still connects directly, without a header.
+     * Returns a copy of this check that connects to the target in the same way as the proxy's traffic. The copy sends
+     * the proxy's PROXY protocol header. With direct server return, it connects to the VIP.
+     *
+     * <p>This applies only if the check uses a port that the proxy forwards to. A check on any other port probably
+     * tests a different service, so it makes a plain connection to the target's address.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
@@ -60,7 +62,10 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         return name.isPresent() ? this : new Probe(target, Optional.of(host.replaceFirst("\\.$", "")), check);
     }
 
-    /** Returns how the check connects: directly by default, or like client traffic after {@link #behind}. */
+    /**
+     * Returns how the check connects. By default, it connects directly. If this probe was created by the method
+     * {@link #behind}, it connects in the same way as the proxy's traffic.
+     */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());

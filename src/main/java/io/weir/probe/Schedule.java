@@ -24,7 +24,10 @@ final class Schedule<K> {
     /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** The step from one new task's phase to the next, as a fraction of the interval. It spreads phases evenly. */
+    /**
+     * Each new task is offset from the previous one by this fraction of the interval, wrapping around at the end. The
+     * golden ratio spreads any number of tasks evenly over the interval.
+     */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();

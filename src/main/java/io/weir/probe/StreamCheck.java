@@ -25,8 +25,7 @@ record StreamCheck() implements Check {
 
     /**
      * Checks only that the target accepts connections. The TCP handshake is completed only if a PROXY header must be
-     * sent. In that case the check also tries a MySQL login. The target may be a MySQL server, and MySQL blocks hosts
-     * that often connect without logging in.
+     * sent.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {
@@ -35,6 +34,7 @@ record StreamCheck() implements Check {
         }
         Socket socket = connection.stream(probe);
         CheckResult result = connection.passed("connected");
+        // The target may be a MySQL server, which blocks hosts that often connect without logging in. So try a login.
         try {
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
             MysqlCheck.logIn(

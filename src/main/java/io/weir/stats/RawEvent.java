@@ -51,9 +51,10 @@ public record RawEvent(
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
     /**
-     * The data path asks the node to send TCP probes to the connection's client and target.
+     * The data path asks the node to send TCP probes to the connection's client and target. Normally, the probes check
+     * whether the connection is still open.
      *
-     * @param isDeleted whether this node has ended the connection, so that client and target must be reset
+     * @param isDeleted whether this node has ended the connection. If so, the probes serve to reset both ends instead
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

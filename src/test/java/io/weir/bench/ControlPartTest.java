@@ -40,7 +40,8 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failing_baseline_fails_the_benchmark_only_if_the_baseline_is_a_release() throws Exception {
+    void a_failure_of_the_compared_version_is_an_error_for_a_release_but_only_a_note_for_other_commits()
+            throws Exception {
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

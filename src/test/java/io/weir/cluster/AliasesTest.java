@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_is_an_alias_of_this_node_after_a_connection_to_the_vip_reached_this_node() {
+    void a_vip_resolves_to_this_node_after_this_node_dialed_the_vip_and_reached_itself() {
         aliases.answered(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.leadsToMember(VIP, 1)).isTrue();

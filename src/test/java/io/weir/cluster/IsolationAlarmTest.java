@@ -26,7 +26,7 @@ class IsolationAlarmTest {
     }
 
     @Test
-    void the_isolation_alarm_is_raised_again_after_a_delay_when_all_peers_are_lost() {
+    void a_node_that_loses_all_peers_a_second_time_raises_the_alarm_after_a_delay() {
         alarm.update(true, START + 100);
         alarm.update(false, START + 500);
         assertThat(alarm.update(true, START + 600)).isEqualTo(Change.NONE);

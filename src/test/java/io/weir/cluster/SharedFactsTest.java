@@ -204,7 +204,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_failed_target_regains_its_weight_when_the_reporting_node_stops_checking_it() {
+    void all_nodes_use_a_target_again_when_the_only_node_that_saw_it_fail_stops_checking_it() {
         healthIs(0, Status.UNHEALTHY, "connection refused");
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
 

@@ -60,9 +60,13 @@ class StoredListTest {
         assertThat(allowed((TEXT + FORMAT_1).indent(2))).isEqualTo(LIST.all());
     }
 
+    /**
+     * The configuration embeds a copy of an access list, under a path that contains "." or "..". That copy must not
+     * give the configuration access to the real file.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})
-    void a_revision_cannot_read_a_foreign_file_by_embedding_a_list_under_another_spelling_of_its_name(
+    void a_shared_configuration_cannot_read_a_file_in_another_directory_through_a_path_with_dots(
             String detour, @TempDir Path foreign) throws IOException {
         Files.writeString(foreign.resolve("list"), "203.0.113.7\n");
         String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", foreign + detour + "list");

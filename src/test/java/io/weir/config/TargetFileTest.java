@@ -103,8 +103,9 @@ class TargetFileTest {
                 .forEach(part -> assertThatThrownBy(() -> read(part), part).isInstanceOf(InvalidFileException.class));
     }
 
+    /** The file may be only partly written. For example, port 80 may be the start of the known port 8080. */
     @Test
-    void a_last_line_without_a_newline_is_refused_if_its_port_is_a_prefix_of_a_known_port() throws Exception {
+    void a_last_line_without_a_newline_is_refused_if_its_port_looks_truncated() throws Exception {
         assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no newline");
         assertThatThrownBy(() -> read("10.0.0.1:80", 80, 8080)).hasMessageContaining("line 1 has no newline");
         assertThat(read("10.0.0.1:80~", 8080)).isEqualTo("10.0.0.1:80=100");

@@ -73,8 +73,9 @@ class HalfOpenTargetsTest {
         assertSlowWalksAreFarApart();
     }
 
+    /** With direct server return (DSR), any stray packet can create such a flow. */
     @Test
-    void a_drain_in_direct_server_return_does_not_wait_for_flows_that_stray_packets_created() {
+    void a_drain_does_not_wait_for_dsr_flows_that_began_without_a_syn() {
         var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
         put(
                 halfOpen(40001, Protocol.TCP, FlowState.PICKED_UP, dsr),

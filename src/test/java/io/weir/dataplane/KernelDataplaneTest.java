@@ -160,7 +160,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void the_firewall_protects_an_ip_address_until_the_last_target_with_that_address_is_removed() throws Exception {
+    void direct_access_to_a_host_stays_blocked_until_its_last_target_is_removed() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

@@ -160,10 +160,7 @@ class TakeoverTest {
         }
     }
 
-    /**
-     * Opens a connection if the migration has just finished step COPIED (no program uses the new maps yet) or step
-     * EXPIRY (all programs use the new maps, but the migration is not complete).
-     */
+    /** Opens a connection at two points of the migration: before the programs switch to the new maps, and after. */
     private void converseAfter(Step step, ServerSocket server) {
         if (step == Step.COPIED || step == Step.EXPIRY) {
             try {
@@ -310,7 +307,8 @@ class TakeoverTest {
     }
 
     @Test
-    void a_new_connection_limit_does_not_apply_until_the_new_programs_are_attached() throws Exception {
+    void the_old_connection_limit_stays_in_force_if_a_restart_crashes_before_it_replaces_the_bpf_programs()
+            throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -380,8 +378,10 @@ class TakeoverTest {
     }
 
     /**
-     * Runs a migration and simulates a crash. Each call crashes one step later than the previous call, and appends that
-     * step to {@code earlier}. Returns false if the migration finished without a crash.
+     * Runs a migration and simulates a crash. The first call crashes after step 1, the second after step 2, and so on.
+     *
+     * @param earlier the steps after which earlier calls crashed; this call appends its own step
+     * @return false if the migration finished without a crash
      */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();

@@ -27,11 +27,8 @@ class TrafficRestartTest {
     }
 
     /**
-     * The data path ignores packets to addresses that are missing from its VIP filter. After a restart, the filter must
-     * therefore still contain the VIP of every open connection, even if the VIP's listener was removed.
-     *
-     * <p>The test first adds a wildcard listener, which clears the filter. The restarted node must then rebuild the
-     * filter, just as it must after an upgrade from Weir's first release.
+     * The data path keeps a filter of VIPs, and ignores packets to other addresses. After a restart, the filter must
+     * contain the VIP of every open connection, even if the VIP's listener was removed.
      */
     @Test
     void connection_of_a_removed_listener_survives_a_restart() throws Exception {
@@ -40,6 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
+                // A wildcard listener erases the filter, so the restarted node has to rebuild it. A node is in the same
+                // situation after an upgrade from Weir's first release.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(

@@ -160,7 +160,10 @@ public final class Connections {
         return Math.min(LONGEST_LIFE, YOUNG * TimeUnit.SECONDS.toNanos(1) / perSecond);
     }
 
-    /** Closes a short-lived connection at the end of its lifetime, unless the current measurement includes it. */
+    /**
+     * Closes a short-lived connection that has reached its lifetime. The connection stays open if the test is measuring
+     * whether it survives the failover.
+     */
     private void retire(Talk talk) {
         if (!survey.wants(talk)) {
             talk.end();

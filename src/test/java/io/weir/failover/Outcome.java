@@ -22,7 +22,10 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
-        /** Connections opened from 0.1 s before the measurement started until the failover. */
+        /**
+         * The newest connections. They were opened at most 0.1 s before the measurement started, or between that start
+         * and the failover.
+         */
         YOUNGEST
     }
 

@@ -82,8 +82,9 @@ class CloseFlagsTest {
         assertThat(peer.tables.shadows).isEmpty();
     }
 
+    /** The probes find idle connections that were closed through the peer without this node noticing. */
     @Test
-    void a_node_probes_its_idle_connections_once_after_resending_its_flows_to_a_restarted_peer() {
+    void a_peer_restart_triggers_one_round_of_tcp_probes_after_the_flows_are_resent() {
         nodes.carry(owner, 1);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);

@@ -72,7 +72,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void flows_without_family_translation_are_still_sent_in_replication_frames_of_versions_4_to_6() {
+    void flows_without_ipv4_ipv6_translation_are_replicated_in_the_older_frame_formats() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
                 Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 

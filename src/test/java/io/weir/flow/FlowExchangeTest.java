@@ -39,8 +39,9 @@ class FlowExchangeTest {
                 .hasSize(5_000);
     }
 
+    /** The reply to a probe may arrive at the new peer, which needs the flow to translate that reply. */
     @Test
-    void idle_connections_get_keepalive_probes_only_after_a_new_peer_has_received_their_flows() {
+    void tcp_probes_on_idle_connections_wait_until_a_new_peer_has_received_all_flows() {
         nodes.run(Duration.ofSeconds(1));
         nodes.carry(one, 100);
         long before = one.tables.probeRequests;

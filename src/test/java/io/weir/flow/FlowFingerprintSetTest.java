@@ -192,7 +192,7 @@ class FlowFingerprintSetTest {
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
             long sum = FlowFingerprint.of(bucket.get(i), SECRET)
-                    | 1; // every value is odd, so a subset that XORs to zero has an even size
+                    | 1; // makes the number of flows found even, so that the test can split them in half
             BitSet of = new BitSet();
             of.set(i);
             while (sum != 0 && sums[Long.numberOfTrailingZeros(sum)] != 0) {

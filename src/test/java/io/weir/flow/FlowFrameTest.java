@@ -101,7 +101,7 @@ class FlowFrameTest {
     @ParameterizedTest
     @CsvSource({"^03, 02, does not match the version", "ba9808, ba9800, has no scales", "00c00002, 01c00002, is not TCP"
     })
-    void a_frame_with_invalid_tcp_splice_data_is_refused(String right, String wrong, String why) {
+    void a_replication_frame_with_an_invalid_sni_routed_flow_is_refused(String right, String wrong, String why) {
         byte[] bytes = HexFormat.of().parseHex(VERSION_3.replaceFirst(right, wrong));
 
         assertThatThrownBy(() -> FlowFrameReader.read(bytes))

@@ -95,7 +95,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_becomes_the_owner_of_a_flow_once_all_packets_of_that_flow_arrive_at_it() {
+    void a_node_takes_over_a_flow_when_the_traffic_shifts_entirely_to_that_node() {
         SideBySide.Node three = nodes.add("lb-3");
         one.open(1);
         nodes.run(Duration.ofSeconds(1));

@@ -21,8 +21,8 @@ class PortReuseTest {
     private final SideBySide.Node other = nodes.add("lb-3");
 
     /**
-     * Opens two connections with the same 5-tuple, the older on lb-3 and the newer on lb-2. Then lb-2 goes offline, and
-     * lb-3 reports the older connection again. Returns lb-2.
+     * Opens two connections with the same 5-tuple: first one on lb-3, and then, while lb-3 is offline, one on lb-2.
+     * Finally lb-2 goes offline and lb-3 returns, with the first connection still in its flow table. Returns lb-2.
      */
     private SideBySide.Node openLater() {
         other.open(1, EARLIER);
@@ -51,7 +51,7 @@ class PortReuseTest {
     }
 
     @Test
-    void if_two_connections_share_a_5_tuple_the_older_is_replicated_after_the_newer_ends() {
+    void when_a_connection_that_reused_a_port_ends_the_stale_flow_for_that_port_is_replicated_again() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

@@ -56,7 +56,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_peer_with_sni_support_takes_over_a_dead_nodes_sni_routed_flows_at_once() {
+    void when_a_node_dies_a_peer_that_supports_sni_takes_over_its_sni_flows_at_once() {
         IntStream.range(0, 50).forEach(number -> one.splice(number, number));
         nodes.run(MOMENT);
         nodes.kill(one);
@@ -93,8 +93,8 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // Node one got no event for the new sequence offset. Reconnecting makes it rescan its flow table, so the
-        // checksums that it sends to its peers then cover the new offset.
+        // The offset changed from 7 to 8 while events were muted, so node one has not noticed. A reconnect makes it
+        // rescan its flow table. Its checksum then differs from node two's, which triggers the repair.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

@@ -47,8 +47,9 @@ class VipMovesTest {
         assertThat(backup.tables.count()).isZero();
     }
 
+    /** The replies to the probes reach the node that now has the VIP, which then takes over the connections. */
     @Test
-    void a_node_that_loses_the_vip_sends_one_round_of_probes_on_its_idle_connections() {
+    void a_node_that_loses_the_vip_sends_tcp_probes_once_on_its_idle_connections() {
         int before = master.tables.probeRequests;
         hasAddresses(master);
         nodes.run(VipMoves.DELAY.minus(MOMENT));

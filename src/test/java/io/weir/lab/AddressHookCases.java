@@ -73,8 +73,9 @@ abstract class AddressHookCases {
                 .toList();
     }
 
+    /** The address hook is an external command that asks the cloud provider to route addresses to this node. */
     @Test
-    void a_standalone_node_reports_a_hook_failure_and_passes_new_addresses_to_the_hook_after_a_reload() {
+    void a_failed_address_hook_is_reported_until_a_reload_runs_it_successfully() {
         inCloud("touch refuse");
         reload("", "");
         Await.until("the failure is reported", () -> !failures().isEmpty());

@@ -241,7 +241,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void full_NAT_connections_survive_a_route_change_only_while_their_original_node_is_running() throws Exception {
+    void connections_translated_to_a_nodes_own_address_survive_route_changes_but_not_its_death() throws Exception {
         try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = serverSockets(cluster)
@@ -270,7 +270,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void on_standby_direct_return_connections_move_to_a_peer_even_if_it_lacks_their_target() throws Exception {
+    void the_standby_command_hands_dsr_connections_to_a_peer_that_has_different_targets() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);

@@ -156,7 +156,8 @@ abstract class CrossFamilyCases {
                 exchange(vip, BULK, megabytes);
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu = office.far.pathMtu(Office.BALANCER.swapped().like(vip));
-                // Translation to IPv6 adds 20 bytes, so the IPv4 end learns 1400 - 20 and the IPv6 end 1400 + 20.
+                // The router's MTU is 1400, and an IPv6 header is 20 bytes longer than an IPv4 header. So if the router
+                // carries IPv6, the IPv4 end sees a path MTU of 1380. If it carries IPv4, the IPv6 end sees 1420.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Proof.say(

@@ -195,9 +195,10 @@ class DiagnosisTest extends TraceCases {
         }
     }
 
+    /** Two listeners share a target. With the same client port, their replies would be indistinguishable. */
     @Test
     @Order(4)
-    void explain_detects_a_client_port_conflict_between_two_listeners_that_share_a_target() throws IOException {
+    void the_explain_command_detects_that_a_client_port_is_already_in_use_towards_the_target() throws IOException {
         for (int port = 26_000; port < 26_008; port++) {
             site.lab().closes(from(port, 91)).ask();
 

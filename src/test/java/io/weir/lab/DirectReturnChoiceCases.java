@@ -41,15 +41,13 @@ abstract class DirectReturnChoiceCases {
         this.office = office;
     }
 
-    /**
-     * Sets the servers up for direct server return: each has the VIP on lo and does not answer ARP for it. The tests
-     * share one node, so each test uses its own server addresses. This keeps their connection counts and drains
-     * separate.
-     */
+    /** Sets the servers up for direct server return: each has the VIP on lo and does not answer ARP for it. */
     @BeforeAll
     void prepareServers() {
         office.switchTo(XdpMode.NATIVE, API);
         office.client.usePorts(10_000, 10_000);
+        // All tests use the same Weir process, which keeps state such as connection counts per server address. Extra
+        // addresses let each test use its own, so that the tests do not affect each other.
         office.near.address("eth0", "192.0.2.22/24");
         office.neighbour.address("eth0", "192.0.2.12/24");
         for (Host server : List.of(office.near, office.neighbour)) {

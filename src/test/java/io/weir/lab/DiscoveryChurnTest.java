@@ -40,7 +40,10 @@ class DiscoveryChurnTest {
     private static final int CHANGED = 50;
     private static final int SAMPLE_SECONDS = 15;
 
-    /** Earlier samples are not compared. Weir frees removed targets after a minute, and the rest is a margin. */
+    /**
+     * The warm-up time, during which samples are not compared. Weir frees a removed target after a minute, so memory
+     * use grows for the first minute. The second minute is a safety margin.
+     */
     private static final int LEVEL_SECONDS = 120;
 
     /**

@@ -191,7 +191,7 @@ class ExamplesTest {
 
     @Test
     @Order(6)
-    void adding_and_removing_a_source_route_does_not_move_an_established_connection() throws Exception {
+    void adding_and_removing_a_route_for_a_client_subnet_does_not_move_an_established_connection() throws Exception {
         SourceRoute.Source clients = new SourceRoute.Source.Prefix(Cidr.parse("192.0.2.0/24"));
         try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String own = established.ask();

@@ -22,11 +22,13 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
- * Builds the network that an HAProxy or nginx configuration file implies ({@link ImpliedNetwork}), in three isolated
- * network namespaces. The links between them use addresses that are reserved for benchmarks (RFC 2544, RFC 5180). Each
- * of the remaining addresses gets a host route.
+ * Builds a test network with the clients and servers that an HAProxy or nginx configuration file mentions (see
+ * {@link ImpliedNetwork}). The network has three isolated namespaces:
  *
  * <pre>clients ── balancer ── servers</pre>
+ *
+ * <p>The two links use addresses that are reserved for benchmarks (RFC 2544, RFC 5180). The addresses from the file are
+ * added to the namespaces one by one, and the balancer gets a host route to each server.
  */
 final class ImpliedSite implements AutoCloseable {
 

@@ -219,10 +219,10 @@ class LocalClientsTest {
         assertThat(steps.apply(Office.BALANCER.v4())).contains("by lo").doesNotContain(warning);
     }
 
+    /** The interface lo has 10.78.0.1/24. The proxy has no :local-clients, so it must leave 10.78.0.2 alone. */
     @Test
     @Order(12)
-    void a_listener_on_lo_without_the_local_clients_option_ignores_other_addresses_in_the_lo_subnet()
-            throws IOException {
+    void a_wildcard_listener_on_lo_does_not_capture_the_whole_subnet_of_a_loopback_address() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");

@@ -58,8 +58,8 @@ abstract class ManualFirewallCases {
     }
 
     /**
-     * The backend link has a smaller MTU, so the data path leaves large packets to the kernel for fragmentation. Those
-     * packets pass through the firewall, which must accept them.
+     * The test sends large requests, because these exercise the firewall. They exceed the backend link's MTU, so the
+     * data path hands them to the kernel for fragmentation, and the kernel applies the firewall rules.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

@@ -178,7 +178,8 @@ abstract class NatCases {
         Site.CLIENT_V6 + ", 2001:db8::1, web1",
         "2001:db8:9::1, 2001:db8::1, web2"
     })
-    void the_source_route_with_the_longest_prefix_is_used(String client, String address, String server) {
+    void a_client_that_matches_several_routes_uses_the_one_with_the_longest_prefix(
+            String client, String address, String server) {
         InetAddress local = InetAddress.ofLiteral(client);
         assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), local, address, ROUTED_PORT, 10_000)))
                 .containsExactly(Map.entry(server, 10));

@@ -86,7 +86,10 @@ final class Operator {
             return (left & ~cut) != 0 ? left & ~cut : left;
         }
 
-        /** Returns a copy with other weights. A removed target loses its drain, health and circuit breaker state. */
+        /**
+         * Returns a copy with the given weights. Weight 0 removes a server from the proxy, which also clears the
+         * server's drain, health and circuit breaker state.
+         */
         Service with(int[] others) {
             int stay = new Service(others, 0, 0, 0).members() & members();
             return new Service(others, drained & stay, down & stay, cut & stay);

@@ -36,8 +36,8 @@ class PairStateTest {
     private static final int LIMIT = 6;
 
     /**
-     * A target that no test connects to. It has a port of its own, so that configuring it does not add a real server's
-     * port to the data path's port filter.
+     * A placeholder target that no test connects to. Its port must differ from those of the real servers. The data path
+     * inspects replies only from target ports, so a shared port could hide a failure to register a real server.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 
@@ -146,7 +146,10 @@ class PairStateTest {
         assertSurviveFailover(service, open);
     }
 
-    /** Both nodes read the same file of targets. To make them differ, the test deletes it between their reads. */
+    /**
+     * Both nodes get their targets from the same file. The test deletes the file after the first node has read it. The
+     * first node keeps the targets that it read, while the second node finds none.
+     */
     @Test
     @Order(5)
     void both_nodes_report_that_their_discovered_targets_differ_until_they_agree() throws IOException {

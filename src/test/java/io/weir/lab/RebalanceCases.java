@@ -61,9 +61,9 @@ abstract class RebalanceCases {
     }
 
     /**
-     * During a rebalance, the two old servers keep one each of the 4,099 slots in the lookup table, so a reconnecting
-     * client rarely returns to them. The test's 5 % tolerance is exceeded only if 6 of 100 clients return, or 17 of
-     * 333. The probability of that is below 1e-10.
+     * The test tolerates 5 %, because a client that was reset may reconnect to an old server. That is rare: during a
+     * rebalance, the old servers have only 2 of the 4,099 slots in the lookup table. The probability that more than 5 %
+     * of the reset clients return to them is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

@@ -90,12 +90,13 @@ abstract class RefusingKernelCases {
     }
 
     /**
-     * Starts Weir with the invalid BPF objects that {@link #invalidate} wrote, by putting them on the boot class path.
-     * With a changed boot class path, Java rejects Weir's class data sharing archive. The option for that archive is
-     * therefore removed, so that the JDK's default archive can still speed up the start.
+     * Starts Weir with the invalid BPF objects that {@link #invalidate} wrote. They go on the boot class path, where
+     * Java finds them before the real ones.
      */
     private static Program startWithInvalidPrograms(Host host, String... arguments) {
         List<String> words = new ArrayList<>(BuiltProgram.words(arguments));
+        // Java rejects Weir's class data sharing archive if the boot class path has changed. Without this option, Java
+        // uses the JDK's default archive, which still speeds up the start.
         words.removeIf(word -> word.startsWith("-XX:SharedArchiveFile="));
         words.add(1, "-Xbootclasspath/a:" + host.lab().file("refused"));
         return host.start(words.toArray(String[]::new));

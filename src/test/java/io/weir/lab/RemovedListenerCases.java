@@ -52,9 +52,9 @@ abstract class RemovedListenerCases {
         assertThat(weir.attachedAs("front")).isEmpty();
     }
 
+    /** A restart removes the connection's own listener. A reload then removes the interface's last listener. */
     @Test
-    void a_connection_survives_if_a_restart_and_then_a_reload_remove_the_two_listeners_of_its_interface()
-            throws Exception {
+    void a_connection_survives_the_removal_of_all_listeners_from_its_interface_in_two_steps() throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"

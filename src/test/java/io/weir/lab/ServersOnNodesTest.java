@@ -41,9 +41,11 @@ class ServersOnNodesTest {
     private static final Service DIRECT = new Service(DIRECT_VIP, 84, 84, ":mode :dsr");
 
     /**
-     * A service that translates between IPv4 and IPv6. Each node uses its own address as the NAT source, as in a BGP
-     * setup. After the VIP has moved, open connections still use the old master's address as their source. The server
-     * on the old master therefore receives packets from the network with a local source address.
+     * A service that translates between IPv4 and IPv6. Each node uses its host address as the NAT source, as in a BGP
+     * setup.
+     *
+     * <p>This tests a special case. A connection through node A keeps A's address as its source after a failover to
+     * node B. If the server runs on A, then A receives packets from B that have A's own address as their source.
      */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");

@@ -102,9 +102,10 @@ abstract class SniFaultCases {
         }
     }
 
+    /** The target uses SYN cookies. Linux then declines SACK, unless the SYN has the timestamp option. */
     @Test
     @Order(2)
-    void clients_are_not_offered_sack_after_a_target_has_used_syn_cookies() throws Exception {
+    void clients_are_no_longer_offered_sack_after_a_target_has_declined_it() throws Exception {
         sni.server.sysctl("net.ipv4.tcp_syncookies=2");
         try {
             for (boolean isOffered : new boolean[] {true, false}) {

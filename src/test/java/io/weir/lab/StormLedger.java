@@ -31,12 +31,14 @@ final class StormLedger {
     }
 
     /**
-     * Returns a bit mask of the servers that were allowed to answer on the port at any time since change number
-     * {@code then} of the configuration.
+     * Returns a bit mask of the servers that were allowed to answer on the port at any time since a given change.
+     *
+     * @param then the index of a configuration change, as returned by {@link #now}
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // A change is recorded before it takes effect, so the previous configuration's servers are allowed too.
+        // Start one change earlier. A change is recorded before Weir applies it, so the previous configuration may
+        // still have been in force when the caller got the index.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

@@ -43,7 +43,11 @@ abstract class TopCases {
                         line -> line.replaceAll("\u001b\\[[?0-9;]*[a-zA-Z]", "").length() <= 60);
     }
 
-    /** Extracts the output of {@code stty -g} from the page. The same line may also contain echoed key presses. */
+    /**
+     * Extracts the terminal settings that {@code stty -g} printed. Their line may also contain echoed key presses.
+     *
+     * @param page all output of the terminal session
+     */
     private static String modes(String when, String page) {
         Matcher modes = Pattern.compile(when + "=([0-9a-f:]+)=").matcher(page);
         assertThat(modes.find())

@@ -91,7 +91,10 @@ final class Weir {
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }
 
-    /** Returns the counter of the trace's rate limit: the packets in the last second in which any were traced. */
+    /**
+     * Returns how many packets count against the trace's limit per second. The counter is not cleared when traffic
+     * stops, so the value may belong to an earlier second.
+     */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
     }

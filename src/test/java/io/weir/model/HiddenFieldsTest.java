@@ -91,8 +91,9 @@ class HiddenFieldsTest {
         };
     }
 
+    /** A hidden field is stored in an {@link AnnotatedList}. Copying a record with its constructor can lose it. */
     @Test
-    void only_allowlisted_classes_call_constructors_of_records_that_use_annotated_list() {
+    void records_with_hidden_fields_are_constructed_only_by_approved_classes() {
         assertThat(WEIR).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
@@ -123,15 +124,16 @@ class HiddenFieldsTest {
                         found -> assertThat(found).contains("byReference"));
     }
 
+    /** A class has hidden fields if it uses {@link AnnotatedList}, a list that carries extra values. */
     @Test
-    void only_allowlisted_records_store_fields_in_an_annotated_list() {
+    void this_test_knows_every_class_that_has_hidden_fields() {
         String list = AnnotatedList.class.getName();
         assertThat(WEIR.stream()
                         .filter(type ->
                                 type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
-                // BackupMarks is not a record. It attaches a hidden field to the target lists in a Snapshot.
+                // BackupMarks also uses AnnotatedList, but is not a record, so it is missing from CREATORS.
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
                         .map(Class::getName)
                         .toList());
@@ -142,7 +144,7 @@ class HiddenFieldsTest {
      * original, which shows that no field was lost.
      */
     @Test
-    void every_with_method_keeps_the_hidden_fields() throws ReflectiveOperationException {
+    void copying_a_record_to_change_one_field_keeps_all_other_fields() throws ReflectiveOperationException {
         Proxy proxy = WITH_HIDDEN_FIELDS.proxies().getFirst();
         Settings settings = WITH_HIDDEN_FIELDS.settings();
         for (Record record :
@@ -158,7 +160,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void copying_the_cluster_or_control_plane_settings_keeps_the_fields_stored_in_an_annotated_list() {
+    void copying_the_cluster_or_control_plane_settings_loses_no_field() {
         Settings settings = WITH_HIDDEN_FIELDS.settings();
         ControlPlane control = settings.control();
         Cluster strict = control.cluster().withForwardSecrecy().withBindAddress(Optional.empty());
@@ -186,8 +188,8 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Calls a {@code with} method with each of the record's current field values that has the right type. Returns the
-     * resulting copies of the record.
+     * Calls a copy method such as {@code withPort(int)}, and returns the copies. The matching getter is unknown, so the
+     * method is called once for each getter that returns the parameter's type, with that getter's value.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

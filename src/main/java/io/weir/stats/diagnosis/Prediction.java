@@ -45,10 +45,17 @@ public record Prediction(
 
     public record Hop(IpAddress address, String interfaceName) {}
 
-    /** @param owner the peer that owns the connection; empty for this node */
+    /**
+     * The connection's existing entry in the flow table.
+     *
+     * @param owner the peer that owns the connection; empty for this node
+     */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The state of a connection that has ended. Weir then predicts a new connection from the same port. */
+        /**
+         * The state of a connection that has ended. The rest of the {@link Prediction} then describes what would happen
+         * if the client connected again from the same port.
+         */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {

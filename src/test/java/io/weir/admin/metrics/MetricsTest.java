@@ -423,7 +423,7 @@ class MetricsTest {
     }
 
     @Test
-    void the_source_port_limit_counts_only_source_addresses_in_the_same_family_as_the_target() {
+    void the_source_port_limit_of_an_ipv4_target_ignores_ipv6_nat_addresses() {
         snapshot = new Snapshots()
                 .proxy(1, "web", 1, ONE)
                 .fullNat("10.0.0.81", "10.0.0.82", "fd00::81")

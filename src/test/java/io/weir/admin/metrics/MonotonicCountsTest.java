@@ -53,7 +53,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void counts_of_removed_discovered_targets_do_not_evict_those_of_configured_targets() {
+    void when_too_many_removed_targets_are_remembered_discovered_targets_are_forgotten_before_configured_ones() {
         Map<Integer, long[]> first = Map.of(1, row(5, 50));
         counts.settle(Map.of("web", first, "discovered", first), "web"::equals);
         counts.settle(Map.of("web", first), _ -> false); // "web" was removed, but still has connections

@@ -36,7 +36,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void a_batch_of_route_changes_above_the_backlog_limit_is_dropped_only_when_another_batch_arrives() {
+    void an_oversized_queue_of_unsent_route_changes_is_kept_until_the_next_change_arrives() {
         step(RouteBacklog.MAX_BEHIND + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLost()).isFalse();

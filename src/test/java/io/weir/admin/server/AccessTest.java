@@ -189,8 +189,8 @@ class AccessTest {
                 "localhost:8081 | null | 403",
                 "localhost | https://ops.example | 200",
             })
-    void without_a_key_only_local_host_names_and_allowed_origins_are_accepted(String host, String origin, int status)
-            throws IOException {
+    void without_an_api_key_the_host_header_must_be_local_and_the_origin_header_must_be_allowed(
+            String host, String origin, int status) throws IOException {
         AdminApi settings =
                 settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("https://ops.example"));
         try (Rig rig = new Rig(settings)) {

@@ -53,7 +53,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_confirmed_rebalance_prints_its_result_as_json_and_leaves_nothing_more_to_reset() throws IOException {
+    void rebalance_reports_its_connection_resets_as_json_and_a_second_run_resets_nothing() throws IOException {
         rig.flows.afterEnd = flow -> rig.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));
         services.answer = Optional.of("y");
         assertThat(json("rebalance", "web", "--json").path("message").asText())

@@ -156,7 +156,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void a_target_without_a_port_can_be_removed_by_its_address_with_or_without_the_port_any(String target) {
+    void target_remove_accepts_both_spellings_of_a_target_that_has_no_port(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

@@ -51,8 +51,9 @@ class SetupCloudTest {
         assertThat(written("keepalived/keepalived.conf")).contains("advert_int 1\n", "unicast_peer");
     }
 
+    /** Setup accepts such an address with --address-hook, which makes the cloud provider route it to this host. */
     @Test
-    void with_an_address_hook_the_route_selects_the_interface_for_an_off_subnet_source_address() {
+    void a_nat_address_outside_all_local_subnets_gets_its_interface_from_the_routing_table() {
         assertThat(setup(PAIR + "--address-hook hetzner --source-address 10.7.0.81"))
                 .isZero();
         assertThat(written("keepalived/keepalived.conf")).contains("10.7.0.81/32 dev eth1");

@@ -139,8 +139,9 @@ class VipChecksTest {
         assertThat(KeepalivedFile.namedBy(List.of(arguments.split(" ")))).isEqualTo(file);
     }
 
+    /** Inside a container, the keepalived process is not visible, so the doctor looks for keepalived's socket. */
     @Test
-    void in_a_container_keepalived_is_detected_by_its_socket_and_checked_if_its_file_is_mounted() throws IOException {
+    void in_a_container_the_doctor_detects_keepalived_and_checks_a_mounted_keepalived_conf() throws IOException {
         VipChecks checks = checks("192.0.2.1");
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         Path file = directory.resolve("keepalived.conf");

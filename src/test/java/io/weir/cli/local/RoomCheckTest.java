@@ -85,7 +85,7 @@ class RoomCheckTest {
     }
 
     @Test
-    void thousands_of_routes_fit_if_they_share_a_target_table() throws IOException {
+    void thousands_of_routes_fit_into_the_bpf_maps_if_all_have_the_same_targets() throws IOException {
         assertThat(program.check(file(6000, PAIR.replace("#", "443"))).warnings())
                 .isEmpty();
     }

@@ -29,7 +29,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void a_single_node_gets_networkd_drop_ins_with_its_addresses_only_for_managed_interfaces() {
+    void addresses_are_written_to_networkd_drop_ins_unless_networkd_does_not_manage_their_interface() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.add(List.of("192.0.2.80/32 dev lo", "2001:db8::80/128 dev lo", "192.0.2.81/32 dev absent"));
         assertThat(dropIns.files()).containsOnlyKeys(root.resolve(DROP_IN));

@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_two_report_intervals_for_a_dead_peer_if_the_interval_is_long() {
+    void a_drain_waits_60_seconds_for_a_dead_peer_if_connections_are_counted_every_30_seconds() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
@@ -125,7 +125,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void even_an_old_undrain_from_a_peer_cancels_a_drain_that_was_restored_at_startup() {
+    void a_peer_can_cancel_a_drain_restored_at_startup_even_with_a_very_old_timestamp() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

@@ -83,7 +83,7 @@ class FactStoreTest {
     }
 
     @Test
-    void the_state_of_a_target_starts_to_expire_only_when_the_target_is_removed_from_the_configuration() {
+    void the_stored_health_of_a_target_never_expires_while_the_target_is_configured() {
         store.configured(Set.of(KEY.target()), 0);
         store.put(KEY, DOWN, 0, 0);
         store.sweep(100 * STALE);
@@ -103,7 +103,7 @@ class FactStoreTest {
     }
 
     @Test
-    void the_size_limit_of_the_store_applies_only_to_unconfigured_targets() {
+    void a_full_store_accepts_new_entries_only_for_targets_in_the_configuration() {
         for (int i = 1; i <= FactStore.UNCONFIGURED_LIMIT; i++) {
             assertThat(store.put(key(i), DOWN, 0, 0)).isEqualTo(Outcome.CHANGED);
         }

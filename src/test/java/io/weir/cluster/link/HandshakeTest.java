@@ -35,7 +35,7 @@ class HandshakeTest {
     }
 
     @Test
-    void two_nodes_with_a_common_key_exchange_identities() throws IOException {
+    void two_nodes_learn_each_others_identity_if_they_have_a_key_in_common() throws IOException {
         Pair pair = Pair.of(Pair.keys(1, 2), Pair.keys(3, 2));
         assertThat(pair.caller.peer()).isEqualTo(Pair.CALLED);
         assertThat(pair.called.peer()).isEqualTo(Pair.CALLER);

@@ -40,7 +40,7 @@ class EffectsTest {
     }
 
     @Test
-    void with_ipv4_to_ipv6_translation_the_estimate_of_moved_connections_includes_ipv6_targets() {
+    void the_preview_of_a_configuration_change_counts_ipv6_targets_behind_an_ipv4_vip() {
         Desired translated = fullNat("\"[2001:db8::1]:80\"");
 
         assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"[2001:db8::2]:80\""), Map.of()))

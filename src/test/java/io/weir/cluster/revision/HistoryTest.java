@@ -57,7 +57,7 @@ class HistoryTest {
     }
 
     @Test
-    void revisions_older_than_the_retained_history_are_not_reported_as_lost_in_a_conflict() {
+    void an_old_revision_that_was_pruned_from_the_history_is_not_reported_as_a_lost_change() {
         List<Header> chain = chain(210);
         History kept = of(chain.subList(10, 210));
 
@@ -67,7 +67,7 @@ class HistoryTest {
     }
 
     @Test
-    void different_access_lists_in_initial_revisions_conflict_only_until_a_second_revision_exists() {
+    void two_nodes_that_start_with_different_access_lists_conflict_until_the_configuration_is_changed() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -79,8 +79,9 @@ class HistoryTest {
                 .isEmpty();
     }
 
+    /** A revision stores the contents of the access lists after the configuration text. Older versions omit them. */
     @Test
-    void an_initial_revision_does_not_conflict_with_a_copy_that_embeds_the_access_lists() {
+    void two_nodes_that_start_with_the_same_file_do_not_conflict_if_only_one_stores_its_access_lists() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);

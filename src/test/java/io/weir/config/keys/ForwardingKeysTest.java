@@ -50,7 +50,7 @@ class ForwardingKeysTest {
         :address '192.0.2.80'                    | V4 | :cross-family true :source-routes [{:source '10.1.0.0/16' :target V6}]
         :address '192.0.2.80'                    | V4 | :cross-family true :sni-routes [{:sni-hostname 'a.example' :target V6}]
         """)
-    void ipv4_ipv6_translation_is_on_if_requested_or_if_a_VIP_needs_it_to_reach_a_default_target(
+    void ipv4_ipv6_translation_is_on_if_requested_or_if_the_default_targets_lack_the_address_family_of_a_VIP(
             String listen, String targets, String keys) {
         assertThat(options(file(listen, targets, FULL_NAT + keys), Protocol.TCP).flags())
                 .contains(Flag.CROSS_FAMILY);

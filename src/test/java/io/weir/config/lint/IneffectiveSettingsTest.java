@@ -52,7 +52,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
-    void unequal_weights_that_add_up_to_nearly_100_cause_a_note(int one, int other, int notes) {
+    void unequal_weights_that_add_up_to_nearly_100_are_reported_as_mistyped_percentages(int one, int other, int notes) {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy.formatted(one, other), "")))
@@ -170,7 +170,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void weights_that_add_up_to_nearly_100_cause_no_note_if_one_belongs_to_an_srv_target() {
+    void weights_in_a_group_with_an_srv_target_are_never_reported_as_mistyped_percentages() {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.2\" :port 80 :weight 45}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy, ""))).isEmpty();

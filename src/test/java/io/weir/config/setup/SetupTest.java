@@ -348,7 +348,7 @@ class SetupTest {
     }
 
     @Test
-    void an_existing_host_address_is_added_again_at_boot_only_if_weir_setup_had_created_it() {
+    void a_vip_that_the_host_already_has_is_added_at_boot_only_if_it_came_from_an_earlier_setup() {
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

@@ -40,7 +40,7 @@ class ReasonsTest {
     }
 
     @Test
-    void drop_reasons_that_bypass_the_refuse_function_have_the_verdict_dropped() {
+    void reasons_that_count_as_drops_outside_the_usual_drop_path_are_declared_as_dropped() {
         assertThat(NEVER_REFUSED).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 

@@ -27,9 +27,10 @@ class SetWeightTest {
                 "test");
     }
 
+    /** A target with {@code :optional true} is accepted even if its host name does not resolve. */
     @ParameterizedTest
     @CsvSource({", , 7, 5, 5", "10.7.0.0/16, , 5, 7, 5", ", api.test, 5, 5, 7"})
-    void an_optional_target_stays_optional_when_the_weight_of_another_target_changes(
+    void changing_the_weight_of_one_target_keeps_the_optional_flag_of_another(
             String source, String hostname, int defaultWeight, int sourceWeight, int sniWeight) {
         State before = StateFold.fold(State.UNKNOWN, new Event.Apply(desired(5, 5, 5)), 0);
         Event change = new Event.SetWeight(

@@ -105,7 +105,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void in_reject_mode_a_healthy_report_from_a_peer_does_not_replace_the_first_local_health_check() {
+    void a_proxy_set_to_reject_waits_for_its_own_first_check_even_if_a_peer_reports_the_target_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
         assertThat(weights()).containsExactly(0, 0);
 
@@ -236,7 +236,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void peers_are_told_of_a_circuit_opened_by_client_failures_but_not_by_failed_health_checks() {
+    void an_open_circuit_is_shared_with_peers_unless_failed_health_checks_opened_it() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));

@@ -168,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_drain_sharing_discards_only_the_peer_drains_that_arrived_before_it() {
+    void a_drain_from_a_peer_is_discarded_only_if_it_arrived_before_sharing_was_switched_off() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(

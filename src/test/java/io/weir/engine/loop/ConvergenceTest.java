@@ -47,7 +47,7 @@ class ConvergenceTest {
     private static final List<String> INTERFACES = List.of("eth0", "eth1", "eth2");
 
     @Test
-    void random_configuration_changes_reach_the_data_path_and_never_cause_a_wrong_target() {
+    void random_configuration_changes_all_take_effect_and_listeners_only_ever_use_their_own_targets() {
         Seed.times(150, random -> settled(random, 60, false).assertAllIsAsWanted());
     }
 
@@ -398,9 +398,9 @@ class ConvergenceTest {
         }
 
         /**
-         * Returns the listener's key without its protocol, so that TCP and UDP listeners on the same address and port
-         * share one set of allowed targets. This matters while a proxy changes its protocol. For a moment, the listener
-         * of the old protocol may then select targets from the proxy's new routes.
+         * Returns the listener's key with the protocol always set to TCP, so that the test treats TCP and UDP listeners
+         * on one address and port as the same listener. When a proxy changes from TCP to UDP, its TCP listener may
+         * briefly use the proxy's new routes. The test must not report that as an error.
          */
         private static ServiceKey place(ServiceKey key) {
             return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

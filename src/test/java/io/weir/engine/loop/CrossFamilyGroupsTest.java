@@ -83,7 +83,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void ipv6_clients_switch_from_ipv4_to_ipv6_when_the_targets_host_name_gains_an_ipv6_address() {
+    void ipv6_clients_are_forwarded_to_the_ipv6_address_of_a_target_as_soon_as_dns_returns_one() {
         resolve(V4);
         apply("web: eth0 80 tcp -> app.example:80", Optional.of(true));
         assertThat(hosts(Family.V6)).containsOnly(V4);

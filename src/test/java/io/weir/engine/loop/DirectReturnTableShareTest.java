@@ -12,7 +12,10 @@ import io.weir.model.Settings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the data path may give the whole flow table to direct server return. */
+/**
+ * Part of the flow table is reserved for TCP connections in the NAT modes. Tests that this reserve is lifted if all
+ * proxies use direct server return.
+ */
 class DirectReturnTableShareTest {
 
     private final Rig rig = new Rig();

@@ -105,7 +105,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void without_failback_traffic_stays_on_the_second_srv_priority_after_the_first_recovers() {
+    void with_failback_off_traffic_stays_on_the_srv_backup_when_the_primary_recovers() {
         apply(":health-check {} :failback false :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 1));
         checked(Status.HEALTHY, 1, 2);
 
@@ -174,7 +174,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void a_target_that_leaves_the_srv_records_keeps_its_drain_while_it_counts_as_recently_removed() {
+    void a_drained_target_stays_drained_if_it_is_only_briefly_missing_from_the_srv_records() {
         apply(":default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
         rig.submit(new Event.StartDrain(Optional.empty(), server(2), Optional.empty()))
                 .join();
@@ -198,8 +198,11 @@ class DiscoveredTargetsTest {
         assertThat(lastReason()).contains("needs the listener's port");
     }
 
+    /**
+     * A peer stops checking the removed target and withdraws its failure report. That must not look like a recovery.
+     */
     @Test
-    void a_removed_target_is_not_announced_as_healthy_if_a_peer_clears_a_failure_report() throws InterruptedException {
+    void subscribers_get_no_health_notice_for_a_target_that_has_left_the_srv_records() throws InterruptedException {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
         checked(Status.UNHEALTHY, 1, 2);
         ProxyTarget removed = new ProxyTarget("db", server(2));

@@ -182,7 +182,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_renamed_interface_stays_attached_until_the_configuration_is_updated() {
+    void the_bpf_programs_stay_attached_to_an_interface_when_it_is_renamed() {
         rig.links("eth7=2 eth1=3");
 
         assertThat(rig.dataplane.takeWrites()).noneMatch(Write.Detach.class::isInstance);

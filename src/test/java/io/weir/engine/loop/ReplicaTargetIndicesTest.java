@@ -47,7 +47,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_target_of_replicated_flows_gets_an_index_and_a_reply_path_but_joins_no_target_group() {
+    void a_target_known_only_from_a_peer_is_installed_in_the_data_path_but_gets_no_new_connections() {
         storeReplica();
         rig.tell(new Event.PathsChanged(Map.of(OWN, "eth0", PEERS, "eth1")));
 
@@ -59,7 +59,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_target_of_replicated_flows_survives_a_restart_and_is_removed_after_its_last_flow() {
+    void a_target_known_only_from_a_peer_stays_installed_across_a_restart_until_its_last_flow_ends() {
         storeReplica();
         rig.restart();
         start();
@@ -84,7 +84,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_data_path_keeps_the_port_of_a_removed_listener_while_replicated_flows_remain() {
+    void the_data_path_handles_packets_to_a_removed_listener_until_the_last_replicated_flow_ends() {
         storeReplica();
         rig.submit(new Event.RemoveProxy("web")).join();
         rig.pass(AFTER_REUSE_DELAY_MS);
@@ -96,7 +96,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void too_many_targets_of_replicated_flows_cause_no_error_and_leave_room_for_configured_targets() {
+    void targets_known_only_from_peers_cannot_fill_the_whole_target_table() {
         rig.tell(new Event.ReplicasStored(IntStream.rangeClosed(1, 20_000)
                 .mapToObj(port -> Endpoint.of("10.2.0.1", port))
                 .collect(Collectors.toSet())));

@@ -46,7 +46,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void with_persistence_a_source_route_and_a_proxy_choose_the_same_hosts() {
+    void with_persistence_a_client_gets_the_same_host_from_a_route_as_from_another_proxy_with_the_same_hosts() {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");

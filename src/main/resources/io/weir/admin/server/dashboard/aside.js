@@ -19,7 +19,10 @@ export function render(seen, isLive, act) {
   updateList(byId('circuit-list'), open.slice(0, SHOWN), (row) => row.pair, circuitItem, (element, row) => fillCircuit(element, row, ageMs));
 }
 
-/** Keeps one row per proxy and target. A target in several groups of a proxy has only one drain and one circuit. */
+/**
+ * Removes duplicate rows. A target has a row for each group that it is in, but its drain and its circuit breaker apply
+ * to the whole proxy.
+ */
 function unique(rows) {
   return [...new Map(rows.map((row) => [row.pair, row])).values()];
 }

@@ -10,7 +10,9 @@ const LOST_MS = 6000;
 const HIDDEN_PERIOD_MS = 10000;
 const HIDDEN_LOST_MS = 90000;
 
-/** Targets are fetched when the status's `generation` changes, and at least this often, to catch other changes. */
+/**
+ * The longest time between two fetches of the targets. They are fetched sooner if the node's status signals a change.
+ */
 const SLOW_MS = 10000;
 
 /** The poll period for the configuration, which is large and rarely changes. */
@@ -33,7 +35,10 @@ export const seen = {
   clusterAt: 0,
   /** When the targets were last fetched, by performance.now(). */
   targetsAt: 0,
-  /** Maps failureKey() to a nonzero count of failed connections, and to the node's uptime when the count last rose. */
+  /**
+   * The counters of failed connections, by failureKey(). Each value is `{ connections, increasedAt }`. `increasedAt` is
+   * the node's uptime when the counter last rose.
+   */
   failureCounts: new Map(),
 };
 

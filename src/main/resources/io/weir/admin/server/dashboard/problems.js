@@ -181,7 +181,11 @@ function headline(problems, rows) {
 
 let all = false;
 
-/** @param find filters the targets table by a text and a tone */
+/**
+ * Shows the list of problems.
+ *
+ * @param find a callback `(text, severity)` that filters the targets table; called when the user clicks a problem
+ */
 export function render(seen, isLive, find) {
   const problems = problemsOf(seen);
   const [tone, title] = headline(problems, seen.rows);

@@ -1,9 +1,9 @@
 // Explains the reason codes and verdicts of the data path.
 
-// biome-ignore lint/correctness/noUnresolvedImports: the build generates this file from bpf/abi/reason.h
+// biome-ignore lint/correctness/noUnresolvedImports: the build generates reason-table.js from bpf/abi/reason.h
 import { REASONS } from './reason-table.js';
 
-/** Looks up a reason. An unknown reason counts as bad if its packets are dropped. */
+/** Returns [severity, explanation] for a verdict's reason. An unknown reason has severity 'bad' if it drops packets. */
 function of(verdict) {
   return REASONS[verdict.reason] ?? [verdict.verdict === 'dropped' ? 'bad' : null, ''];
 }

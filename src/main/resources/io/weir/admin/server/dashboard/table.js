@@ -5,10 +5,12 @@ import { draw, graph } from './series.js';
 import { count } from './words.js';
 
 /**
+ * A table that shows its rows one page at a time.
+ *
  * Each column has a title, a cell class, `create(cell)` to build a cell once, and `update(cell, row)` to refresh it.
  *
- * Rows can have headings. `headingsOf(row)` returns the headings above a row, outermost first, and `headingColumns`
- * displays them. Each heading has a `key` and a `level`. A page repeats the headings of its first row.
+ * Rows can be grouped under heading rows, which have a `key` and a nesting `level`. Heading rows use `headingColumns`
+ * instead of `columns`. If a group continues on the next page, its headings are repeated there.
  */
 export class Table {
   /** ARIA roles are set explicitly, because rows become cards on narrow screens and would lose their table roles. */
@@ -50,6 +52,7 @@ export class Table {
     this.page = 0;
   }
 
+  /** @param headingsOf a function that returns the heading rows above a given row, outermost first */
   show(rows, headingsOf = () => []) {
     this.rows = rows;
     this.headingsOf = headingsOf;

@@ -63,7 +63,7 @@ function choose(change) {
   if (latest) render(latest.seen, latest.isLive);
 }
 
-/** Filters the table by text and tone, and scrolls to it. */
+/** Filters the table by a search text and a severity (`tone`, such as 'bad' or 'warn'), and scrolls to the table. */
 export function find(text, tone) {
   byId('find').value = text;
   choose({ text, tone: tone ?? '' });
