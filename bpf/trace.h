@@ -119,8 +119,10 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 }
 
 /*
- * Whether the traced connection matches the trace filter. is_handled says whether the data path has processed the
- * packet yet. Until it has, a new connection has no target, and matches any target in the filter.
+ * Whether the current packet's connection has the client, proxy and target that the user asked to trace.
+ *
+ * Pass is_handled = false before the data path has processed the packet. A new connection has no target at that point,
+ * so the filter's target is not compared.
  */
 __noinline bool trace_matches(bool is_handled)
 {

@@ -3,16 +3,18 @@
  * Makes all neighbours send to the same host while two VRRP masters have the same address (split brain). The masters
  * cannot replicate connections to each other, so both directions of a connection must use the same master.
  *
- * A neighbour that already knows the address follows the last announcement: a gratuitous ARP or an unsolicited
- * neighbour advertisement. But a neighbour that has to resolve the address would get an answer from both masters, and
- * could keep either MAC.
+ * A master announces the address with a gratuitous ARP or an unsolicited neighbour advertisement. Neighbours that have
+ * the address cached then switch to that master. But any other neighbour has to ask for the address. It would get an
+ * answer from both masters, and could keep either MAC.
  *
- * So only the master with the most recent announcement answers. If that is the other master, this host drops the
- * request. If the same neighbour asks again, this host assumes that the other master has failed, and answers all
- * requests until that master's next announcement.
+ * So only the master that announced the address last answers. Suppose that master A announced it after master B:
  *
- * A host does not learn that the other master has released an address. After a brief takeover, a neighbour may
- * therefore have to repeat its request. A peer with an older Weir version always answers.
+ * 1. A neighbour asks for the address. A answers, and B drops the request.
+ * 2. If the same neighbour asks again, B concludes that A has failed.
+ * 3. B then answers all requests, until A announces the address again.
+ *
+ * Limits: B is not told when A releases the address, so a neighbour may have to ask twice after a brief takeover by A.
+ * A master that runs an older Weir version answers every request.
  */
 #ifndef WEIR_TWO_MASTERS_H
 #define WEIR_TWO_MASTERS_H
@@ -112,8 +114,8 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Whether this is the sender's first ARP or neighbour discovery request for key->address since another host announced
- * that address. False if there is no recent announcement.
+ * Whether a neighbour is asking for key->address for the first time. Each announcement by the other VRRP master
+ * restarts the count. Returns false if the other master has not announced the address recently.
  */
 static __always_inline bool is_first_request(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)

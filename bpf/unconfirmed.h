@@ -34,9 +34,11 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * A client may use one source port for two connections: one to the VIP, and one directly to a target. The target's
- * packets on the direct connection can then match the half-open flow of the VIP connection. Returns whether this is
- * such a packet. If so, marks the flow, so that the client's retransmitted SYN goes to another target.
+ * Whether a target's packet matches this half-open flow only by accident.
+ *
+ * That happens if a client connects to the VIP and also directly to the target, both from the same source port. The
+ * target's packets then have the same addresses and ports on both connections. If this packet belongs to the direct
+ * connection, the flow is marked, so that the client's retransmitted SYN goes to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {

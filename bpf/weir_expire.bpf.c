@@ -5,9 +5,11 @@
  * long.
  *
  * An idle flow can resume as long as its record exists. Records are kept for 2 h 4 min for TCP (RFC 5382), and 2 min
- * for UDP (RFC 4787). retention_of() has the exceptions. The timer also ends idle connections for :on-idle :reset. The
- * daemon then sends keepalive probes to both ends, so that their replies can be answered with RSTs. If the daemon is
- * not running, both ends are reset at the connection's next packet.
+ * for UDP (RFC 4787). retention_of() has the exceptions.
+ *
+ * With :on-idle :reset, the timer also aborts idle connections. An RST needs the current sequence numbers, which Weir
+ * does not store. So the daemon sends a keepalive probe to both ends, and the data path takes the numbers from a reply
+ * (see deleted.h). If the daemon is not running, both ends are reset at the connection's next packet.
  */
 #include <asm-generic/errno-base.h>
 #include <linux/pkt_cls.h>
@@ -36,11 +38,12 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. The threshold
- * depends on the flow, so that a flood displaces real connections last:
+ * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. Flows that may be
+ * forged are removed first, so that a flood displaces real connections last:
  *
- * - If the client address may be forged: the table is half full.
- * - Otherwise: the table has reached its high watermark, or TCP flows in the NAT modes alone fill half of it.
+ * - A flow that may be forged is removed once the table is half full.
+ * - Any other flow is removed once the table is three quarters full (the high watermark). It is also removed once half
+ *   of the table holds flows with a verified client address, that is, TCP flows in the NAT modes.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -52,9 +55,11 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the flow table has reached its high watermark, above which a client's RST makes a flow expire early. UDP and
- * direct server return flows are not counted. If they were, an attacker could fill the table with forged flows, and
- * then end real connections with forged RSTs.
+ * Whether the TCP flows in the NAT modes have reached the high watermark, which is three quarters of the table. From
+ * then on, a client's RST makes its flow expire early, even though the RST may be forged.
+ *
+ * UDP and direct server return flows do not count toward the watermark, because an attacker can forge them. The
+ * attacker could otherwise fill the table, and so make forged RSTs effective.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -78,12 +83,13 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (is_open(flow, word) && resets_when_idle(flow, settings))
-		return ~0u; /* with ":on-idle :reset", keep the flow: Weir sends RSTs a second after the timeout */
+		return ~0u; /* no limit here: with :on-idle :reset, flow_examine() aborts the idle connection */
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * The client of a direct server return (DSR) flow has sent a FIN, and Weir cannot see the target's FIN. Use the
-	 * short closing timeout once UDP and DSR flows fill a quarter of the table, to leave room for open connections.
+	 * The client of a direct server return (DSR) flow has sent a FIN, but Weir cannot see the target's FIN. So the
+	 * flow is normally kept for the idle timeout. Use the short closing timeout if space is running out. UDP and
+	 * DSR flows share one counter, and the limit for it is a quarter of the table (high_watermark / 3).
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -106,9 +112,9 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether to report a failed handshake when a half-open flow times out. Nothing is reported for a flow with
- * ANSWERED_UNPROVEN, which means that the target replied on an unexpected interface. The flag is ignored for direct
- * server return flows, because they always have it.
+ * Whether to report a failed handshake when this half-open flow times out. The target may have answered after all if a
+ * reply arrived on an unexpected interface (ANSWERED_UNPROVEN), so that case is not reported. A direct server return
+ * flow is reported in any case, because it has that flag from the start.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -121,8 +127,8 @@ static __always_inline struct flow_entry *expiry_entry(void)
 }
 
 /*
- * If the half-open flow with this ID has failed, copies it to expiry_entry() and returns true. The copy is needed
- * because the record is freed before the failure is reported.
+ * If this flow's handshake has failed, copies the flow to the scratch buffer expiry_entry() and returns true. The
+ * caller needs the copy, because it removes the flow from the table before it reports the failure.
  */
 __noinline bool load_if_failed(__u32 id)
 {
@@ -187,18 +193,20 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read the state first and flow->seen second, because track_close() writes them in the opposite order.
+	 * When a flow closes, track_close() first updates the timestamp flow->seen, and then the state. load_after()
+	 * makes us read the timestamp after the state ("word"). Otherwise we could combine the short timeout of a
+	 * closing flow with an old timestamp.
 	 *
-	 * Read flow->seen only once, and pass the same value to record_free(). If a packet arrives in between,
-	 * flow->seen changes, so record_free() sees a different value and keeps the record.
+	 * Read the timestamp only once, and pass it on to record_free(). If a packet has updated flow->seen by then,
+	 * record_free() notices the change and keeps the record.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * A half-open DSR flow that has seen only a SYN must expire after the short SYN timeout. This needs its
-		 * own check, because has_timed_out() gives all half-open DSR flows a long timeout.
+		 * has_timed_out() applies the long idle timeout to a half-open direct server return (DSR) flow. That is
+		 * too long if the client has sent only a SYN, so apply the SYN timeout in that case.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -227,10 +235,12 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe for the flow if one is due, and returns whether it asked. If "mark" is
- * true and the flow has been idle for a second, first schedules a new series of probes.
+ * Asks user space to send a TCP keepalive probe for a flow, if a probe is due and may_send is true. Returns whether it
+ * asked. Open flows are probed, and so are flows that Weir has aborted (see deleted.h). The probes end when the
+ * endpoints answer or the retry limit is reached.
  *
- * Flows that Weir has deleted are probed too, until their endpoints answer or the retry limit is reached.
+ * "mark" is true while user space wants all flows probed (ORDER_PROBE_ALL). An open flow then gets a new series of
+ * probes if it has been idle for a second.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -288,8 +298,10 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age, so that it cannot wrap around. The age is negative if another CPU created the
-		 * flow after "now" was read. Add a second (hz) to both sides, so that such an age does not look huge.
+		 * Limit the flow's age (now - created) to MAX_AGE, so that it cannot wrap around.
+		 *
+		 * Another CPU may have created the flow after "now" was read. The unsigned age would then be huge.
+		 * Adding one second (hz) to both the age and the limit prevents that.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

@@ -64,8 +64,10 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 }
 
 /*
- * Rejects a packet that balance() has refused. There is one special case. SNI routing first completes the client's
- * handshake, and then generates a SYN for the target. If balance() refuses that SYN, the client's connection is reset.
+ * Sends the error response for a packet that balance() could not forward.
+ *
+ * The packet may be a SYN that SNI routing generated for the target. The client has completed its handshake with this
+ * host by then, so the response is an RST on the client's established connection.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {

@@ -42,15 +42,16 @@ refuse_if_installed_from_tarball() {
     exit 1
 }
 
-# Keeps a copy of the running version, which stays in use until activate_service has started the new version. An existing copy is not
-# replaced, because it is the last version that ran. The systemd unit and weir-ready are not copied, so the new ones are used in any case.
+# Copies the running version to $previous before an upgrade. The weir command runs that copy until activate_service has started the new
+# version. If a copy already exists, an earlier upgrade did not finish. That copy is kept, because it is still the version in use. The copy
+# does not include the systemd unit and weir-ready, so the new versions of those two are always used.
 keep_running_version() {
     [ ! -e "$previous" ] && systemd_runs && systemctl --quiet is-active weir.service || return 0
     copy=$previous.tmp
     # Hard links are fast and take no space, but do not work across file systems.
     copy_program --link 2>/dev/null || copy_program
-    # Point the copy at its own files, and delete the line that would make it exec itself. sed -i writes new files, so the hard-linked
-    # originals do not change.
+    # /usr/bin/weir has a line that runs $previous/usr/bin/weir if it exists. Delete that line from the copied script, or the script would
+    # run itself forever. Also point its paths into $previous. sed -i writes new files, so the hard-linked originals do not change.
     sed -i -E "\\,$previous,d; s,/usr/(lib|share)/weir/,$previous&,g" "$copy/usr/bin/weir" "$copy/usr/lib/weir/java.options"
     echo "$running_version" >"$copy/version"
     sync --file-system "$copy"
@@ -240,7 +241,8 @@ stop_and_detach() {
 
 detach() {
     weir detach || [ $? = 2 ] || return 1
-    # A data path is still attached if the configuration has errors, was replaced, or now has another pin path. Detach these too.
+    # 'weir detach' finds the data path through the pin path in weir.edn. It can miss the data path if that file has errors, was replaced,
+    # or now names another pin path. So also try every pin path that the service may have used.
     pin_paths | while read -r pins; do
         [ ! -d "$pins/links" ] || weir detach --pin-path "$pins" || exit 1
     done

@@ -17,10 +17,7 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-/*
- * A Maglev table with at least this many slots can have a list of its targets in the map "members". A table for a
- * single target has only one slot, and so has no list.
- */
+/* A Maglev table with fewer slots than this has no list in the map "members". Its slots are searched directly. */
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
@@ -35,8 +32,8 @@
  */
 #define SLOTS_IN_PART 96
 /*
- * The maximum number of has_slot_in_part() calls for one Maglev table, enough for 8,209 slots. A larger table always
- * has a sorted list of its targets, which is searched instead.
+ * has_slot() searches a Maglev table in at most this many parts of SLOTS_IN_PART slots. That covers 86 * 96 = 8,256
+ * slots, so a table of size 8,209 fits. Larger tables need no such search, because they always have a member list.
  */
 #define PARTS_SEARCHED 86
 
@@ -141,8 +138,8 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 }
 
 /*
- * Returns the nth entry in the list of a Maglev table's active and draining targets, or -1 if n is past the end. If the
- * table has no such list (for example, a table with a single target), returns the target in the table's slot n.
+ * Returns a Maglev table's nth target, or -1 if n is past the end. Call it with n = 0, 1, 2, ... to visit all targets.
+ * The targets come from the member list, which includes draining targets. A table without a list is read slot by slot.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -153,21 +150,14 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 	return n < list.active + list.draining ? member_word(list.first + n) : -1;
 }
 
+/* The tests that may_serve() can apply to the target of an existing flow. */
 enum serving {
-	SERVES_NEW,   /* the target must accept new connections */
-	SERVES_DATAGRAMS, /* the target must be active or draining, which is enough to keep a UDP flow */
-	SERVES_IF_SELECTED,   /* the target must be the one that the Maglev table selects for this packet */
+	SERVES_NEW,   /* passes if the target accepts new connections */
+	SERVES_DATAGRAMS, /* for UDP flows: passes if the target is active or draining */
+	SERVES_IF_SELECTED,   /* passes if the Maglev table selects this target for the packet */
 };
 
-/*
- * Whether the target of an existing flow may still serve this packet. "how" selects the condition that the target must
- * meet. Two special cases override that condition:
- *
- * - The listener was removed or has no targets. A UDP flow (SERVES_DATAGRAMS) then keeps its target, so the result is
- *   true. For other values of "how", the result is false.
- * - The listener was changed to balance each datagram separately (:per-datagram). The result is then false. Without
- *   this rule, a client that never pauses would keep its old target forever.
- */
+/* Whether an existing flow may keep its target for this packet. "how" selects the test that the target must pass. */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {
 	const struct settings *settings = settings_find();
@@ -177,8 +167,13 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	if (!packet || !settings)
 		return false;
 	service = listener_find(packet);
+	/* If the listener was removed or has no targets, only a UDP flow keeps its target. */
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
+	/*
+	 * The listener was changed to balance each datagram separately. Give up the flow's target, or a client that
+	 * never pauses would keep it forever.
+	 */
 	if (service->flags & SERVICE_PER_DATAGRAM)
 		return false;
 	if (how == SERVES_IF_SELECTED)

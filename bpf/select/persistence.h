@@ -4,8 +4,10 @@
  * target's index, so that all nodes, and proxies on different ports, can share an entry. flow/persistence.h writes the
  * table.
  *
- * Because an entry is shared, a failure of one port of a server moves the client in all proxies of the persistence
- * group. If all targets of a group are drained, even the clients that have an entry are not served.
+ * For example, let the proxies for ports 80 and 443 share a client's entry. If the server fails only on port 80, the
+ * entry changes to another server. The client's new connections to port 443 then go to that other server too.
+ *
+ * A draining target keeps its clients. But if all targets of a group are drained, no client is served.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Selects the target of a new flow when the flow's hash alone does not decide. The steps are, in order:
+ * Selects the target of a new flow. In the simplest case, the flow's hash selects a slot of the Maglev table, and that
+ * slot names the target. A configuration can add these steps, which run in this order:
  *
- * 1. The access lists :allow and :deny.
- * 2. Session persistence: the target that is stored for the client.
- * 3. The balancing algorithm. For round robin, the slots of the Maglev table list the targets in rotation, and a
- *    counter selects the next slot.
- * 4. :max-connections. Pending handshakes count toward this limit. If the selected target has reached the limit, the
- *    least loaded target with spare capacity is used.
+ * 1. The access lists :allow and :deny may refuse the client.
+ * 2. Session persistence selects the target that is stored for the client, if there is one.
+ * 3. Otherwise the balancing algorithm selects a target. For round robin, the slots of the Maglev table list the
+ *    targets in rotation, and a counter selects the next slot.
+ * 4. If that target has reached :max-connections, the least loaded target with spare capacity is used instead. Pending
+ *    handshakes count toward the limit.
  *
  * pool_select() can run twice for one connection: for a retransmitted packet, or first in XDP and again in TC. It must
  * therefore have no side effects. pool_commit() updates the counters once the flow is open.
@@ -50,7 +51,10 @@ struct search {
 	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
-	/* The target that the Maglev hash chose. It wins a tie, so that ties are distributed by weight. */
+	/*
+	 * The target that the Maglev table selected. It wins if several targets have the same load. The table selects
+	 * targets in proportion to their weights, so such ties follow the weights too.
+	 */
 	__u16 preferred;
 	bool has_room; /* the best target's connections plus pending handshakes are below its limit */
 };
@@ -122,9 +126,9 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
  * (*turn) selects the slot instead. Round robin uses the counter directly, and the other algorithms hash it first.
  * Fragments use the IP identification instead of the counter, so that all fragments of a datagram reach one target.
  *
- * A random number cannot replace the counter. For some targets, the fast path must pass the datagram to the slow path
- * or TC, which select a target again. A second random choice would usually pick a different target, so the first target
- * would get too little traffic.
+ * Do not replace the counter with a random number. This function runs a second time for a datagram if the fast path
+ * cannot reach the selected target, and passes the datagram to the slow path or TC. With a random number, the second
+ * run would usually select another target. Targets that need the slow path would then get too little traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
@@ -152,9 +156,9 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	if (!packet || !service || !choice || !settings)
 		return -REASON_NO_TARGET;
 	/*
-	 * A TCP packet other than a SYN belongs to an existing connection that this node is adopting. That connection
-	 * already has a target, but this node does not know which. The best guess is the target of the client's
-	 * persistence entry. Without such an entry, the hash decides.
+	 * If the first TCP packet that this node sees is not a SYN, the connection was opened earlier and already has a
+	 * target. Guess that target: use the one that session persistence has stored for the client, or else the one
+	 * that the hash selects.
 	 */
 	if (!is_syn(packet) && !is_udp(packet))
 		return index >= 0 ? index : (__u16)slot_target(choice->slice.offset + choice->slot);

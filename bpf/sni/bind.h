@@ -21,9 +21,12 @@
  * target does not answer within the handshake timeout, the client gets an RST and the stage becomes DONE.
  *
  * This host does not acknowledge the segment that completes the server name. So if that segment is lost on its way to
- * the target, the client retransmits it. Earlier segments must be acknowledged, because the client may wait for an ACK
- * before it sends more. A client waits if it uses Nagle's algorithm, if it has sent its initial window of ten segments,
- * or if its second segment is lost.
+ * the target, the client retransmits it. But this host must acknowledge all earlier segments, or the rest of the name
+ * might never arrive. A client waits for an ACK in these cases:
+ *
+ * - It uses Nagle's algorithm.
+ * - It has sent its initial window of ten segments.
+ * - Its second segment was lost. Until the first segment is acknowledged, the client retransmits only the first.
  *
  * The SYN to the target goes through balance() like any client's SYN, so weights, limits and circuit breakers apply. At
  * DONE the flow is established. Its later packets are handled by mode/splice.h instead of this code.

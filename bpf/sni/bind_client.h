@@ -143,10 +143,10 @@ static __always_inline bool blocks_foreign(const struct hello *hello, const stru
 /* The result of checking the SYN cookie of a segment that matches no pending connection. */
 enum cookie_match {
 	COOKIE_NONE,
-	COOKIE_FIRST_SEGMENT, /* the first segment of a new connection */
+	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment probably belongs to a new connection, but has arrived before that connection's first segment. It
-	 * is dropped rather than buffered, because an attacker can forge a later segment more easily than the first.
+	 * The segment has probably overtaken the first segment of a new connection. It is dropped, because its cookie
+	 * check is too weak to exclude a forgery: any offset from 1 to HELLO_ROOM passes.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -175,16 +175,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * Offset 0 means that the segment has a valid SYN cookie, so it normally opens a new connection. But if an
-	 * SNI-routed flow already exists, the cookie may be that flow's. In that case, a new SYN (FLOW_REOPENING) is
-	 * also required.
+	 * cookie_offset() returns 0 for a first segment with a valid cookie. Such a segment normally opens a new
+	 * connection. But it could also belong to an existing SNI-routed flow. So replace that flow only if the client
+	 * has sent a new SYN, which sets FLOW_REOPENING.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * A segment without a valid cookie shows that the client still uses the old connection, so clear
-	 * FLOW_REOPENING. Keep the flag if the old connection is closing, because its last segments may simply have
-	 * been delayed.
+	 * FLOW_REOPENING says that a new SYN has arrived for this existing flow. But this segment does not answer our
+	 * new SYN-ACK, so the client is still using the existing connection. Clear the flag, unless the flow is
+	 * closing. On a closing flow, the segment may just have been delayed.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -264,8 +264,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the timer unless it is running. The timer is a copy of this packet that loops through a veth pair (see
-	 * tick.h). The timer code rewrites that copy into TCP segments, which works only if it has no IP options.
+	 * Start the SNI timers unless they are running (see tick.h). They use a copy of this packet as the buffer for
+	 * the segments that they send. That works only if the packet has no IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

@@ -3,8 +3,9 @@
  * Handles packets from a target while SNI routing is still connecting to that target; see bind.h. In all of these
  * functions, scratch->entry holds a copy of the packet's half-open flow.
  *
- * When the target's SYN-ACK arrives, the buffered bytes are injected at ingress as packets from the client. So SNI
- * routing adds one round trip to the target to each TLS handshake.
+ * This host has buffered the client's first bytes, in order to read the server name. It can forward them only after the
+ * target's SYN-ACK has arrived. It then injects them at ingress, as packets from the client. This wait delays each TLS
+ * handshake by one round trip between this host and the target.
  */
 #ifndef WEIR_SNI_BIND_TARGET_H
 #define WEIR_SNI_BIND_TARGET_H
@@ -60,8 +61,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * Try the next target at once. The timer is now due, but receive_segment() checks it only when
-			 * a client segment arrives. Inject an empty segment to trigger the next SYN.
+			 * Try the next target at once. receive_segment() sends the next SYN, but runs only for a
+			 * segment from the client. So inject an empty segment on the client's behalf.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -79,9 +80,9 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
-	 * The target still has an earlier connection from this client port, most often in TIME-WAIT. Reset that
-	 * connection as a client would (RFC 9293 section 3.5.1). If this host has sent only one SYN so far, also make
-	 * the retransmission timer expire now, so that the second SYN follows at once.
+	 * The target did not accept our SYN, because it still has an earlier connection from this client port, most
+	 * often in TIME-WAIT. Answer with an RST, which ends that connection (RFC 9293 section 3.5.1). The next SYN can
+	 * then succeed. If this was the first SYN, send the second without the usual delay.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -171,8 +172,9 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 }
 
 /*
- * Learns from a target's SYN-ACK which TCP options this host should offer to later clients. Returns true if the MSS
- * that this host offered to the current client may be too large.
+ * Records the MSS and SACK support in a target's SYN-ACK. This host answers a client's SYN before it knows the target,
+ * so it offers the options that targets supported earlier (see offer.h). Returns true if the current client may have
+ * been offered a larger MSS than its target accepts.
  */
 __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 {
@@ -183,8 +185,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * The client may have been offered too large an MSS if the learned MSS has dropped since the client's
-	 * handshake. The time of the handshake is not stored, so assume the earliest time that the timeouts allow.
+	 * If the MSS that we offer was lowered after this client's handshake, the client got the old, larger value. The
+	 * time of that handshake is not stored. So assume that it was as long ago as the timeouts allow.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

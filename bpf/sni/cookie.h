@@ -119,9 +119,11 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 }
 
 /*
- * Returns a segment's offset in the client's byte stream, without needing connection state. The segment's
- * acknowledgment number contains the SYN cookie, which encodes the client's initial sequence number. If the cookie is
- * invalid, the result is a random number below 2^24.
+ * Returns a segment's offset in the client's byte stream, without needing connection state. The segment acknowledges
+ * our SYN-ACK, so its acknowledgment number is the cookie plus 1. The cookie contains the client's first sequence
+ * number plus a keyed hash. Removing the hash gives that first number, and the offset is the distance from it.
+ *
+ * An invalid cookie causes no error. It gives a meaningless offset below 2^24, which is very unlikely to be 0.
  */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {

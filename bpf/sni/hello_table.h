@@ -161,9 +161,10 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 }
 
 /*
- * Allocates and clears an entry for a connection, and returns the entry's index in its set (hash bucket). "way" must be
- * the result of hello_find(). If the connection already has an entry, that entry is reused. Otherwise oldest_way()
- * chooses the entry to overwrite.
+ * Allocates and clears an entry for a connection. Returns the entry's position in its hash bucket.
+ *
+ * Pass the result of hello_find() as "way". If hello_find() found an entry for the connection, that entry is reused.
+ * Otherwise the oldest free entry of the bucket is used, or the oldest entry if none is free.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -176,8 +177,9 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * If an earlier eviction marked this connection for a reset, cancel the reset. The client is resending its data
-	 * from the start, so no bytes are lost.
+	 * This connection may have lost an earlier entry to another connection. It would then be marked for a reset,
+	 * because its buffered bytes were lost (see eviction_note()). Remove the mark, because the client is now
+	 * resending its data from the start.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

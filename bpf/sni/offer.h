@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the TCP options of the SYN-ACK that SNI routing sends to a client before the target is known. Weir can
- * translate window scales later, but not a different MSS or missing SACK support. So each proxy learns the MSS and SACK
- * support from its targets' SYN-ACKs, and remembers both for one day. It offers clients at most the learned MSS, and
- * offers SACK only if no target has declined SACK.
+ * Chooses the TCP options that SNI routing offers in its SYN-ACK to a client. The target is not known at that time, but
+ * the options must suit the target. Weir can translate a different window scale later. It cannot make up for a smaller
+ * MSS or for missing SACK support.
  *
- * If only the client used SACK, it would ignore the target's duplicate ACKs, which lack SACK blocks. Every loss would
- * then cost a retransmission timeout. Even a Linux target declines SACK if it is using SYN cookies and the SYN has no
- * timestamp option.
+ * So each proxy remembers for one day what its targets' SYN-ACKs contained:
+ *
+ * - It offers clients at most the smallest MSS that it has seen.
+ * - It offers SACK only if no target has declined SACK. A client that uses SACK ignores duplicate ACKs without SACK
+ *   blocks. If its target sent no such blocks, every lost packet would cost a retransmission timeout.
+ *
+ * Even a Linux target declines SACK if it is using SYN cookies and the SYN has no timestamp option.
  */
 #ifndef WEIR_SNI_OFFER_H
 #define WEIR_SNI_OFFER_H
@@ -37,9 +40,10 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Learns the MSS from a target's SYN-ACK. Returns whether the value counts: it must be below both the Ethernet default
- * and the client's MSS. Some targets merely echo the client's MSS, so without the second condition one client could
- * lower the MSS for all other clients.
+ * Lowers the MSS that later clients are offered, if a target's SYN-ACK has a smaller one. Returns true if "mss" is a
+ * real limit of the target, that is, below both the Ethernet default and the client's MSS.
+ *
+ * Some targets merely echo the client's MSS. If such a value were recorded, one client could lower the MSS for all.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -58,10 +62,12 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Records that a target declines SACK, if its SYN-ACK shows this.
+ * Records whether a target lacks SACK support. There are two cases:
  *
- * Once a target has declined SACK, our SYNs stop offering it, so we cannot see whether the target still declines it. We
- * watch window scaling instead, because Linux declines both together while it uses SYN cookies.
+ * - Our SYN offered SACK. The target lacks support if its SYN-ACK has no SACK option.
+ * - Our SYN did not offer SACK, because a target declined it earlier. The SYN-ACK then says nothing about SACK. Assume
+ *   that support is still missing if the target declines window scaling. Linux declines both options together while it
+ *   uses SYN cookies.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

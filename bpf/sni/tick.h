@@ -35,8 +35,8 @@ static __always_inline bool is_recent(__u32 time, __u32 duration)
 }
 
 /*
- * Starts the timer packet that drives SNI timeouts, by sending a clone of the current packet into the veth loop. Does
- * nothing if a timer packet is already looping.
+ * Starts the SNI timers, unless they are running. A copy of the current packet is sent into a veth pair, where it
+ * circles 20 times per second. On each round, tick() checks for expired timers.
  */
 static __always_inline void tick_start(hook_context *context, const struct settings *settings)
 {

@@ -54,7 +54,8 @@ stage_files() {
 
 discard_staged_files() { sed 's/$/.weir-new/' "$unpacked$tarball_files" | delete_files; }
 
-# Renames the staged files into place. Overwriting would corrupt the running process's files and the previous version's hard-linked copy.
+# Installs each FILE.weir-new by renaming it to FILE. Do not write into FILE itself: the running process still uses the old contents, and so
+# does the rollback copy in /usr/lib/weir-previous, which consists of hard links.
 replace_files() {
     [ ! -e "$tarball_files" ] || grep -vxFf "$unpacked$tarball_files" "$tarball_files" | delete_files
     while read -r file; do

@@ -11,7 +11,8 @@ can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) ==
 # host, only "weir check" and "weir import" are recorded.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
-    # Stop ignoring SIGHUP and SIGINT. nohup ignores SIGHUP, which a reload needs. Background jobs ignore SIGINT, which Ctrl-C sends.
+    # Restore the default handling of two signals that this shell may ignore. Under nohup it ignores SIGHUP, but a reload needs that signal.
+    # In a background job it ignores SIGINT, but Ctrl-C must stop the program.
     local TRAINED=(env --default-signal=HUP --default-signal=INT "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
     TRAINING=$(mktemp -d) || return 1 # holds a keyring, so it must be outside the source tree, which another user may own
     : >"$TARGET/training.log"

@@ -28,7 +28,8 @@ needed_glibc() {
     { echo "$OLDEST_GLIBC" && read_elf_files --version-info "$1" | sed -n 's/.* Name: GLIBC_\([^ ]*\) .*/\1/p'; } | sort -V | tail -n 1
 }
 
-# Prints the libraries that a tree needs from the host, except those of glibc. An optional second argument selects one file of the tree.
+# Prints the shared libraries that the ELF files in directory $1 need from the host, except those of glibc. If $2 is given, only that file
+# is examined.
 needed_libraries() {
     read_elf_files --dynamic "${2:-$1}" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' | sort -u |
         comm -23 - <({ printf '%s\n' "${GLIBC_LIBRARIES[@]}" && find "$1" -name '*.so*' -printf '%f\n'; } | sort)

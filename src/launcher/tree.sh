@@ -21,10 +21,13 @@ HOME_OF_PACKAGE=usr/lib/weir
 JARS_OF_PACKAGE=usr/share/weir/lib
 LIBBPF_OF_PACKAGE=$HOME_OF_PACKAGE/libbpf.so.1
 
-# The list of archived classes. It is committed to keep builds reproducible, because two training runs can load different classes.
+# The classes to put into the JVM's class data sharing (CDS) archive, which speeds up the start. The list comes from a training run, which
+# runs Weir and records the classes that it loads. Two runs can load different classes, so the list is committed to keep builds
+# reproducible.
 ARCHIVED_CLASSES=packaging/archive.classes
 
-# Arguments: the directory, the version, the architecture, and a flag. If the flag is not empty, the list of archived classes is updated.
+# Builds the installation tree in directory $1, for version $2 and architecture $3. If $4 is not empty, also rewrites the file
+# $ARCHIVED_CLASSES.
 build_tree() {
     local tree=$1 version=$2 ARCHITECTURE=$3 train=$4 JDK EMULATED
     choose_jdk "$tree"
@@ -62,7 +65,8 @@ program_checksum() {
     } | sha256sum
 }
 
-# Builds the slow parts of the tree in TREE.program. Arguments: the tree, the version, and the flag to update the list of archived classes.
+# Puts the Java runtime, the jars, libbpf and the CDS archive into the directory "$1.program". This is the slow part of build_tree. $2 is
+# the version. If $3 is not empty, also rewrites the file $ARCHIVED_CLASSES.
 assemble_program() {
     local program=$1.program
     say "building the installation tree for $ARCHITECTURE"
@@ -128,9 +132,9 @@ copy_support_files() {
     gzip -9n "$tree"/usr/share/man/man[58]/*
 }
 
-# Creates the class archive with the package's own Java runtime. The JVM validates the archive against the sizes and timestamps of the jars,
-# so the caller must set the timestamps first. Unlike in the source tree, classes are not linked ahead of time, because that is not
-# reproducible.
+# Creates the class data sharing (CDS) archive weir.jsa with the package's own Java runtime. The JVM uses the archive only if the sizes and
+# timestamps of the jars are unchanged, so the caller must set the timestamps first. Do not add -XX:+AOTClassLinking, which build.sh uses:
+# it makes the archive differ from build to build.
 archive_classes() {
     local path copy runtime=$1/$HOME_OF_PACKAGE/runtime
     if [[ -n $EMULATED ]]; then
@@ -138,18 +142,20 @@ archive_classes() {
         runtime=$1.emulated
     fi
     path=$(packaged_class_path "$1")
-    # Java keeps open jars in a HashMap, hashed by inode number. If many inode numbers collide, the map runs additional code, which
-    # changes the archive. tmpfs numbers its files consecutively, so copies there never collide.
+    # Work on copies of the jars in a tmpfs, to keep weir.jsa reproducible. Java keeps open jars in a HashMap, hashed by inode number. If
+    # many numbers collide, the map runs additional code, and the JVM then writes a different weir.jsa. tmpfs numbers its files
+    # consecutively, so they never collide.
     copy=$(mktemp -d /dev/shm/weir-jars.XXXXXX) || die "package: cannot create a directory in /dev/shm: mount a tmpfs there"
     (
         trap 'rm -rf "$copy"' EXIT # also after Ctrl-C
-        # The archive records the jar paths as given here, so they must be relative.
+        # weir.jsa stores the jar paths as given here. Use relative paths, so that it does not contain the temporary directory's name.
         cd "$1" && cp -a --parents "$JARS_OF_PACKAGE" "$copy" && cd "$copy" &&
             dump_archive "$runtime" "${path//"$1/"/}" "$ROOT/$ARCHIVED_CLASSES" "$1/$HOME_OF_PACKAGE/weir.jsa"
     ) || die "Java could not archive its classes: see $TARGET/archive.log"
 }
 
-# The training also runs without --train, to prove that the trimmed runtime has everything the program needs.
+# Runs the packaged program and records the classes that it loads. Even a build that does not update the class list needs this run. It
+# proves that the trimmed Java runtime has everything the program needs.
 train_package() {
     local JVM_OPTIONS=("${JVM_OPTIONS[@]}" "-Dweir.libbpf=$1/$LIBBPF_OF_PACKAGE")
     record_classes "$1/$HOME_OF_PACKAGE/runtime" "$(packaged_class_path "$1")" ||
@@ -161,12 +167,13 @@ update_archived_classes() {
     say "wrote $ARCHIVED_CLASSES: commit it"
 }
 
-# Prints the classes of the last training run. Constant pool entries (@cp) are omitted, because they change whenever a class changes.
-# Lambdas for picocli's interfaces are omitted too: picocli has an old class file version, and one such lambda would keep all other
-# implementations of the interface out of the archive.
+# Prints the classes that train_package recorded, for the class data sharing (CDS) archive. Two kinds of lines are omitted:
+# - Constant pool entries (@cp), because they change whenever a class changes.
+# - Lambdas that implement a picocli interface. picocli has an old class file version. If such a lambda were listed, the JVM would not
+#   archive any other class that implements the same interface.
 trained_classes() { grep -v -e '^@cp' -e '^@lambda-proxy.*)Lpicocli/' "$TARGET/archive.classes" | sort -u; }
 
-# A stale list is only a warning, because the JVM loads the missing classes from the jars.
+# Warns if the file $ARCHIVED_CLASSES lacks many classes that the program loads. It is not an error: the JVM loads them from the jars.
 warn_of_stale_classes() {
     local missing
     missing=$(trained_classes | comm -23 - "$ROOT/$ARCHIVED_CLASSES" | wc -l)

@@ -75,11 +75,13 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * A previous run that translated between IPv4 and IPv6 has moved the packet's start, so move it back. The call
-	 * to bpf_xdp_adjust_head() is unconditional, so that the baseline measurement includes its cost too.
+	 * The kernel runs this program many times on the same buffer, so the buffer still holds the previous output.
 	 *
-	 * The tail call below does not return, so a run cannot read its own output. Instead, each run records the NAT
-	 * source address and port from the previous run's output, which is still in the buffer.
+	 * Translation between IPv4 and IPv6 moves the start of the packet, so first move it back. Do this even if it
+	 * has not moved, so that the empty program whose time is subtracted has the same overhead.
+	 *
+	 * With SOURCES_RECORD, next save the NAT source address and port from the previous output. They cannot be saved
+	 * any earlier, because the tail call to the measured program does not return.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

@@ -42,8 +42,9 @@ struct plan {
 	__u32 pick; /* enum pick */
 	__u32 program; /* for driver.bpf.c: the index of the program to run */
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
-	__u32 client; /* the last word of flow 0's client address, in host order */
-	/* The flow number of the most recent frame, plus the bit PLAN_ANSWERS if its reply is to be sent next. */
+	/* The lowest client address (for IPv6, its last 32 bits), in host order. Further clients count up from it. */
+	__u32 client;
+	/* Bits 0 to 30: the last frame's flow number. Bit 31 (PLAN_ANSWERS): that flow's reply is due next. */
 	__u32 flow;
 	__u32 sources; /* enum sources */
 	__u32 pad;

@@ -7,10 +7,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/*
- * Opens a listening socket and adds it to the epoll set. Its struct talk gets is_server = false, which is how the event
- * loop distinguishes listening sockets from accepted connections.
- */
+/* Opens a listening socket and adds it to the epoll set. */
 static void listen_on(const char *port, int poll)
 {
 	struct sockaddr_in address = address_of("0.0.0.0", port);
@@ -19,6 +16,7 @@ static void listen_on(const char *port, int poll)
 	require(!setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) &&
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
+	/* Only accepted connections get is_server = true, so the event loop can tell them from this socket. */
 	talk_new(listener, poll, NULL, false);
 }
 

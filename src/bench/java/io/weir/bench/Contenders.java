@@ -46,7 +46,10 @@ final class Contenders implements AutoCloseable {
         prototype.installFlows(connections);
     }
 
-    /** Spreads the last-seen times of the baseline program's flows over the last second, as steady traffic would. */
+    /**
+     * Makes each flow of the baseline program ({@code prototype}) look as if it had a packet within the last second.
+     * The timestamps are spread over that second, as in steady traffic.
+     */
     void agePrototype() {
         prototype.age();
     }

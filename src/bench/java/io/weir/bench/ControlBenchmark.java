@@ -10,7 +10,7 @@ import java.util.OptionalDouble;
  */
 interface ControlBenchmark {
 
-    /** The column heading for Weir's results. The rows that {@link #measure} returns have no other column. */
+    /** The name of the only column in the rows that {@link #measure} returns. */
     String WEIR = Checkout.OWN.name();
 
     /** See {@link Part#name}. */

@@ -93,11 +93,12 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Measures the Weir build to compare with ({@code checkout}) once, and adds the result to {@code rounds}.
+     * Runs the benchmark once on the other Weir build, and adds the result to {@code rounds}.
      *
-     * @return an empty string, or the error message if the measurement fails. A failure is tolerated because an older
+     * @return an empty string, or the error message if the benchmark fails. A failure is tolerated because an older
      *     build may not support this size
-     * @throws IllegalStateException if the measurement fails for the release on which the performance goals are based
+     * @throws IllegalStateException if the benchmark fails on {@link ControlBenchmark#release}. The performance goals
+     *     are relative to that release, so its results are required
      */
     private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {

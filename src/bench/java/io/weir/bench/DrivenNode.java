@@ -128,10 +128,6 @@ final class DrivenNode implements AutoCloseable {
     /**
      * Completes the handshakes of {@code flows} connections, numbered from 0.
      *
-     * <p>The driver overwrites the client address and port in every frame, at offsets that the frame specifies. The
-     * returned reply must keep its port, which NAT may have changed. So the reply's offsets point into its source MAC
-     * address instead, which nothing reads.
-     *
      * @return a reply from the target on the last connection
      */
     Driver.Step establish(Addresses net, int flows) throws Exception {
@@ -144,6 +140,8 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
+            // The driver writes a client address and port into every frame, but this reply must keep the port that NAT
+            // chose. So direct both writes to the source MAC address (offsets 6 and 10), which nothing reads.
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }
@@ -152,8 +150,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // The driver fills in only the last 32 bits of the SYN-ACK's destination address. In full NAT, that destination
-        // is a NAT source address, so the template frame must already contain the address's upper bits.
+        // In full NAT, the target sends its SYN-ACK to a NAT source address. The driver writes that address into each
+        // SYN-ACK, but only its last 32 bits. So take the upper bits from a real NAT source address.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());

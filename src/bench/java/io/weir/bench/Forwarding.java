@@ -127,8 +127,9 @@ final class Forwarding implements Part {
         }
 
         /**
-         * Sets up masquerading. With a single target port, the one source address would run out of source ports. So
-         * nftables spreads the flows over four target ports.
+         * Compares Weir with nftables masquerading. Masquerading gives all flows the same source address, so flows to
+         * the same target port need different source ports. There are more flows than source ports, so the rules spread
+         * the flows over four target ports.
          */
         void masquerade() throws Exception {
             router.in(Router.BALANCER, """

@@ -50,7 +50,8 @@ final class Handshakes implements Part {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
             int singles = rounds * SINGLE_FLOWS;
             for (Addresses net : families) {
-                // Skip the flow numbers that the second loop uses to time handshakes one by one.
+                // Each connection has a number, which determines its client address and port. The first numbers are
+                // reserved for the "one by one" measurement below, so start after them.
                 driver.goOnFrom(singles);
                 Row row = inTurns(
                         "in batches, v" + net.family(),

@@ -14,8 +14,8 @@ import java.util.stream.DoubleStream;
 
 /**
  * Measures the memory use of a node's process that has a full flow table. The node runs health checks, and serves
- * Prometheus scrapes and admin API requests. Under this load, the process was measured at 203 MB. For comparison, the
- * part {@code targets} measured 145 MB with 100 checked targets, and 190 MB with 1,600.
+ * Prometheus scrapes and admin API requests. Under this load, the process used 203 MB. For comparison, it used 145 MB
+ * in the benchmark "targets" with 100 checked targets, and 190 MB with 1,600.
  */
 final class Memory implements Part {
 
@@ -26,7 +26,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** Multiplies {@code Effort.loadSeconds()} to give the number of memory samples. One sample is taken per second. */
+    /** The benchmark takes {@code LOOKS * Effort.loadSeconds()} memory samples, one per second. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";

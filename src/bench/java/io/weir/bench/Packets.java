@@ -25,7 +25,10 @@ final class Packets implements Part {
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /** The time limit for processing a packet that matches no listener, as a fraction of the main memory latency. */
+    /**
+     * The performance goal for a packet that matches no listener. The unit is the time of one main memory access. For
+     * example, if an access takes 100 ns, the packet may take 43 ns.
+     */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;

@@ -23,8 +23,9 @@ import java.util.concurrent.TimeUnit;
  * A process that health-checks many targets once a second, and prints how late the results were. The targets are
  * addresses in 127.0.0.0/8, all served by one server.
  *
- * <p>Ideally, a target's results arrive exactly one second apart. Lateness is how far a result is behind such a
- * one-second schedule. The target's most punctual result defines the schedule, and so has a lateness of 0.
+ * <p>A target's results should arrive exactly one second apart. For example, results at 0.2 s, 1.1 s and 2.4 s are 0.2,
+ * 0.1 and 0.4 s past their second. The smallest of these offsets counts as on time, so the results are 0.1, 0 and 0.3 s
+ * late.
  */
 final class ProbeLoad implements HealthProber.Sink {
 

@@ -13,7 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The time that a reload may take for each changed weight, as a multiple of the latency of main memory. */
+    /** The performance goal: for each changed weight, a reload may take as long as this many main memory accesses. */
     private static final int WEIGHT_ACCESSES = 3_100;
 
     private int seed;

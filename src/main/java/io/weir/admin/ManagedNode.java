@@ -99,7 +99,10 @@ public record ManagedNode(
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
 
-    /** Refuses a request whose targets name a new file. API callers must not make the node read arbitrary files. */
+    /**
+     * Refuses a request that would make the node read targets from a file, unless a running proxy already uses that
+     * file. API callers must not be able to make the node read arbitrary files.
+     */
     public void requireKnownFiles(Stream<Target> targets) {
         FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets, settings())
                 .ifPresent(why -> {

@@ -9,7 +9,7 @@ import java.util.Optional;
 /** Resets the surplus connections of a proxy's overloaded targets, so that their clients reconnect to the others. */
 public interface Rebalances {
 
-    /** The default number of resets per second. */
+    /** How many connections a rebalance resets per second by default. */
     int DEFAULT_RATE = 50;
 
     int MAX_RATE = 10_000;
@@ -34,9 +34,11 @@ public interface Rebalances {
     record RebalanceTargetView(String group, String targetId, int connections, int share, int planned, int reset) {}
 
     /**
-     * @param planned the maximum number of resets
+     * The plan, progress or result of a rebalance.
+     *
+     * @param planned the maximum number of connections to reset
      * @param targets the counts of each target; empty in progress reports
-     * @param notes limitations that the operator should know before confirming
+     * @param notes limitations that the operator should know before starting the rebalance
      * @param clients the addresses and ports of the clients that were reset since the previous report
      */
     record RebalanceView(

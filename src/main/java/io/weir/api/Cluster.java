@@ -71,9 +71,15 @@ public interface Cluster {
 
     /**
      * Sets a target's health, circuit or drain state on all nodes, including this one. For health, the latest call
-     * wins. A drain lasts until it is undone. Throws RefusedException (NOT_NOW) if there is no cluster, or if the
-     * cluster does not share this kind of state. This node stores states for only a limited number of targets outside
-     * its own configuration, and throws the same exception beyond that limit.
+     * wins. A drain lasts until it is undone.
+     *
+     * <p>Throws RefusedException (NOT_NOW) in these cases:
+     *
+     * <ul>
+     *   <li>There is no cluster.
+     *   <li>The cluster does not share this kind of state.
+     *   <li>The target is not configured on this node, and the node's limited storage for such targets is full.
+     * </ul>
      */
     void broadcast(Decision decision);
 

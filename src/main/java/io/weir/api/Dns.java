@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * DNS resolution of targets' host names. If a lookup fails, the previous addresses are kept.
  *
- * <p>Discovery sources, and the host names that they list, are not included.
+ * <p>This interface does not cover targets that are discovered from files or SRV records.
  */
 public interface Dns {
 

@@ -92,7 +92,10 @@ public interface CommandServices {
     /** Lists what the configuration needs but this host currently lacks, one line each. */
     List<String> missingOnHost(Desired desired);
 
-    /** Returns the entries of {@link #missingOnHost} that affect only some clients, or matter only in a failover. */
+    /**
+     * Lists the less serious problems among those that {@link #missingOnHost} reports. Such a problem affects only some
+     * clients, or has no effect until a failover.
+     */
     List<String> risksOnHost(Desired desired);
 
     /** Creates a configuration with one proxy. The target has the form {@code 10.0.0.1:80} or {@code [::1]:80}. */

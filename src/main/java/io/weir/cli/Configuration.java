@@ -6,9 +6,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A valid configuration file. Each list entry is a one-line message.
+ * A configuration file that was parsed without errors, and the messages about it. Each message is one line.
  *
- * @param refusals the reasons why {@code weir run} would refuse the file; empty if it would run
+ * @param refusals the reasons why {@code weir run} would still refuse the file; empty if it would run
  * @param warnings settings that have no effect, or whose effect is probably unintended
  * @param notes remarks that require no change
  * @param unusableFiles reads the configured keys and certificates, and returns an error for each invalid one; files

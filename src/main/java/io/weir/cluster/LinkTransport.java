@@ -31,7 +31,10 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /** A dummy seed, so that scalecube always has an address to send its member table to. It is never contacted. */
+    /**
+     * A fake seed address. scalecube sends its member table only if it knows at least one address, and this class needs
+     * those messages to copy them to unreachable peers. Messages to the fake address itself are discarded.
+     */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */

@@ -161,8 +161,13 @@ final class MessageAllowlist {
     }
 
     /**
-     * Checks that a message's content has the class that its qualifier (type name) requires. The types in
-     * {@link #IN_GOSSIP}, and only those, must arrive as gossip. An invalid message would crash a scalecube thread.
+     * Rejects an invalid message, which would crash a thread of the membership library (scalecube). The message's type
+     * is in {@code message.qualifier()}. There are two rules:
+     *
+     * <ul>
+     *   <li>The content must have the Java class that belongs to the type.
+     *   <li>The message must be wrapped in a gossip message if its type is in {@link #IN_GOSSIP}, and unwrapped if not.
+     * </ul>
      */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());

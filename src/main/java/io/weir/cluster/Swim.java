@@ -113,7 +113,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Returns ", HOSTNAME," for an error message, or "" if unknown. UnknownHostException has no host name getter. */
+    /** Returns this host's name between commas, for use inside a sentence. Returns "" if the name is unknown. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }

@@ -26,7 +26,7 @@ public final class MetricsServer implements AutoCloseable {
     /** One thread for each scrape in progress, and two for the sockets. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
-    /** When a connection times out, it stays open if the server sent this many bytes during that timeout period. */
+    /** A connection's timeout is extended as long as the server sends at least this many bytes per timeout period. */
     private static final long PROGRESS_BYTES = 8 << 20;
 
     private final Server server;

@@ -40,15 +40,16 @@ final class MonotonicCounts<K, S> {
     /** The counters of one target or proxy. They are updated in place, so that scrapes create no long-lived garbage. */
     private static final class Account<S> {
 
-        /** The accumulated counts from data path slots that were removed or reset. */
+        /** The sum of the last values of all data path counters that have since been removed or reset. */
         private final long[] carried;
 
         /** The counter values from the previous scrape, for each data path slot that is still in use. */
         private Map<S, long[]> last = Map.of();
 
         /**
-         * Whether the key was ever in the configuration. The flag is never cleared, because a removed target is still
-         * published while it has connections, and must not be mistaken for a discovered target.
+         * Whether this target or proxy was ever in the configuration. False for a target that was only discovered from
+         * a file or an SRV record. The flag is never cleared: a removed target stays in the metrics while it has
+         * connections, and would otherwise look like a discovered one.
          */
         private boolean wasConfigured;
 

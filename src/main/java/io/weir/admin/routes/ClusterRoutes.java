@@ -153,9 +153,9 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
     }
 
     /**
-     * Returns a warning if the node uses BGP and has a source NAT address outside the announced source networks.
-     * Replies to that address can reach only this node. If this node goes down, the connections that use the address
-     * break.
+     * Returns a warning if full NAT connections would not survive the loss of this node. With BGP, all nodes announce
+     * the prefixes in {@code :source-networks}, so any node can receive replies to those addresses. If a source NAT
+     * address is outside those prefixes, its replies can reach only this node.
      */
     private String fullNatWarning() {
         BgpStatus bgp = node.bgp().get();

@@ -135,7 +135,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Events that are held back until the pending route changes are sent, because those may have caused them. */
+        /** Events that wait until all pending route changes are sent, so that an event never precedes its cause. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {

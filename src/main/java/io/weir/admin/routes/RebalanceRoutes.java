@@ -14,7 +14,8 @@ import java.util.function.BooleanSupplier;
 /**
  * HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request.
  *
- * <p>A caller that stops reading without disconnecting can keep the steering in place for 30 s.
+ * <p>During a rebalance, new connections are directed to the underloaded targets. If the caller stops reading the
+ * response but does not disconnect, this can continue for 30 s.
  */
 record RebalanceRoutes(ManagedNode node, EventStreams events) {
 

@@ -24,9 +24,9 @@ public record RevisionRoutes(ManagedNode node) {
     private static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} (discarded after a network
-     *     partition), or {@code aside}. A discarded revision is {@code aside} if its loss needs no attention, for
-     *     example because an operator acknowledged it
+     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. The last two both
+     *     mean that the revision was discarded after a network partition. A {@code lost} revision needs an operator's
+     *     attention. An {@code aside} revision does not, for example because an operator has acknowledged the loss
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}

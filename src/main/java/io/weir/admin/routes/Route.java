@@ -145,7 +145,10 @@ public record Route(
         return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
     }
 
-    /** Wraps the handler, so that it reserves heap before it lists all targets. Call this after {@link #by}. */
+    /**
+     * Makes each request reserve heap memory before the handler runs. Use this for responses that list all targets,
+     * which can be large. It wraps the current handler, so set the handler with {@link #by} first.
+     */
     Route withRowMemory() {
         return by(call -> {
             call.admitRows();

@@ -82,8 +82,8 @@ public record NodeAddress(
      * still be able to reach the running node.
      *
      * @param isExplicit whether the user also gave a URL
-     * @throws CommandFailure if the file does not exist, unless a URL was given or a node was started with that file.
-     *     The path is then probably mistyped, and continuing could send the command to the wrong node
+     * @throws CommandFailure if the path is probably mistyped: the file does not exist, no node was started with it,
+     *     and no URL was given. Continuing could send the command to the wrong node
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {

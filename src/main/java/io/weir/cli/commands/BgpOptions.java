@@ -73,8 +73,10 @@ final class BgpOptions {
     }
 
     /**
-     * Adds prefix lengths to the source addresses of a node that joins a cluster. The lengths come from {@code ofPeer},
-     * the configuration text of the node that invited it.
+     * Converts a joining node's NAT source addresses to the form of --source-address, such as 10.9.0.2/28. All nodes
+     * must use the same {@code :source-networks}, so the prefix length is taken from the cluster's configuration.
+     *
+     * @param ofPeer the configuration text of the node that sent the invitation
      */
     static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
         Settings peer = ofPeer.contains(":source-networks")

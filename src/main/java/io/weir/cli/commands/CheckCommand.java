@@ -56,8 +56,9 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // Keep the words "no proxy" in ConfigurationSummary's text. The package's postinst script greps for them,
-            // to avoid replacing a running data path's proxies with an empty configuration.
+            // The package's install script looks for the words "no proxy" in this output, so ConfigurationSummary must
+            // keep them. If the script finds them while a data path is attached, it does not start the service.
+            // Starting with an empty configuration would remove the proxies that are serving traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

@@ -45,7 +45,8 @@ final class ConnectionRows {
         boolean wanted = true;
         while (wanted && nextPage.isPresent()) {
             NodeClient.Pending page = nextPage.get();
-            // This page's rows are not counted yet, but every page except the last has PAGE_SIZE rows.
+            // Compute how many rows are still wanted after this page. The page is not parsed yet, so assume that it is
+            // full. That is true whenever there is a next page.
             long left = limit - printer.printed() - PAGE_SIZE;
             nextPage = page.peek("next")
                     .filter(_ -> left > 0)

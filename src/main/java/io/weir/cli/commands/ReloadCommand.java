@@ -112,9 +112,10 @@ final class ReloadCommand extends PrintingCommand {
             return; // a pipe can be read only once, and it was already read to get the node's address
         }
         Desired read = services().load(file).desired();
+        // Ignore stats-enabled: a node that was started with --stats differs from its own file in that setting.
         boolean differs = !read.settings().revisions()
                 && difference(client, read).stream()
-                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // --stats can override it
+                        .anyMatch(change -> !change.path().equals("settings.stats-enabled"));
         if (differs) {
             note("this node does not run " + file + ": it reloaded the file that it was started with");
         }

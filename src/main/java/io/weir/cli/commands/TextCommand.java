@@ -50,8 +50,10 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's text with its allow and deny lists, for a backup. Control characters between EDN tokens
-     * become spaces. Otherwise the CLI would escape them on output, and the backup would not be valid EDN.
+     * Returns the text of a backup: a revision's configuration, followed by its allow and deny lists.
+     *
+     * <p>The CLI prints control characters as escape sequences, which are not valid between EDN tokens. So control
+     * characters in those places are replaced with spaces.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

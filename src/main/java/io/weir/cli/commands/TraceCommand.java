@@ -155,9 +155,10 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // With direct server return the addresses do not change, so print the chosen target instead. Two other kinds of
-        // packet also look unchanged, and are excluded. An ICMP error may be going to the client, not to the target. A
-        // packet that Weir has fragmented looks unchanged because only its fragments are translated.
+        // Direct server return forwards a packet without changing its addresses, so print the chosen target instead. Do
+        // not print a target for these packets, which also look unchanged:
+        // - A packet that Weir has fragmented, because only its fragments are translated.
+        // - An ICMP error, because it may be going to the client.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.reason().equals(Optional.of("fragmented"))

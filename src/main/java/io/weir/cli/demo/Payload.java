@@ -19,7 +19,7 @@ final class Payload {
         random.nextBytes(chunk);
     }
 
-    /** Returns the checksum of the payload's first {@code bytes} bytes, rounded up to whole chunks. */
+    /** Rounds {@code bytes} up to whole chunks, and returns the checksum of that many bytes of the payload. */
     static long checksum(long bytes) {
         CRC32C checksum = new CRC32C();
         Payload payload = new Payload();

@@ -58,7 +58,10 @@ record Backend(Endpoint endpoint, Endpoint forClients, Proxy proxy) {
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /** Reports this backend if its MAC address is unresolved. First send the backend a packet, to trigger ARP. */
+    /**
+     * Returns a problem if this backend's MAC address is unresolved. The caller must have sent the backend a packet, so
+     * that the kernel has tried to resolve the address.
+     */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

@@ -76,7 +76,8 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
 
     private static boolean keeps(String settings, IpAddress address) {
         String kept = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
-        // KeepConfiguration=static does not protect IPv6 VIPs, because keepalived and Weir mark them as deprecated.
+        // KeepConfiguration=static keeps only static addresses. keepalived and Weir mark IPv6 VIPs as deprecated, and
+        // systemd-networkd does not consider a deprecated address static.
         return kept.matches("(?i)yes|true|on|1")
                 || (kept.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address").anyMatch(value -> isAddress(value, address));

@@ -17,8 +17,8 @@ import io.weir.node.host.Finding;
 import java.util.List;
 
 /**
- * Checks that the nodes of a cluster reach each other and have the same keys. The check completes a whole handshake, so
- * a peer counts it as a refused connection only if that peer would also refuse this node.
+ * Checks that the nodes of a cluster reach each other and have the same keys. The check completes the same handshake as
+ * a real node, so a successful check does not increase the peer's count of refused connections.
  */
 public final class PeerChecks {
 

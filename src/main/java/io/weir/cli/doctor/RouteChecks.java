@@ -126,16 +126,18 @@ final class RouteChecks {
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // Only warn if the replies may bypass this host by design. For example, the service may have no clients behind
-        // routers, or ECMP may route replies through a peer node.
+        // The routing may be intended in each of these cases, so report only a warning:
+        // - Replies to some clients do come back through this host.
+        // - Only the simulated clients behind routers are affected, and the service may have no such clients.
+        // - The node has peers and uses no VRRP, so ECMP may route the replies through a peer.
         boolean mayBeIntended = othersComeBack || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
     /**
-     * Whether the backend's reply returned through this host. A reply counts if it arrived on the interface that leads
-     * to the backend. It also counts if it arrived only on interfaces without a listener of the proxy. On a listener's
-     * interface, a reply would bypass NAT.
+     * Whether the backend's reply returned through this host in a way that lets Weir translate it. The interface that
+     * leads to the backend always qualifies. Other interfaces qualify unless the proxy listens on them, because Weir
+     * does not translate replies that arrive there.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         return arrivedOn.contains(trial.via())

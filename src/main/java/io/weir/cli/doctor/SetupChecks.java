@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Checks the firewall, SELinux and scripts for the files of {@code weir setup}, before any service starts. */
+/**
+ * Checks that this host can run the configuration that {@code weir setup} generates, before any service starts. The
+ * checks cover the firewall, SELinux, and the scripts that the configuration names.
+ */
 public final class SetupChecks {
 
     private SetupChecks() {}

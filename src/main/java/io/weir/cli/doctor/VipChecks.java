@@ -60,7 +60,9 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                if (fifo().isEmpty()) { // with a FIFO, the keepalived checks run this systemd-networkd check
+                // Check that systemd-networkd will not remove the VIP. Skip this if keepalived is configured (it has a
+                // notify FIFO), because the checks of keepalived's addresses already include it.
+                if (fifo().isEmpty()) {
                     NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);
                 }

@@ -31,7 +31,10 @@ public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
         return !roles.isEmpty() && roles.values().stream().allMatch(VipRole.Backup.class::isInstance);
     }
 
-    /** Whether this node is a VRRP standby for the proxy: it lacks the VIP, or is master of no VRRP instance. */
+    /**
+     * Whether this node is a VRRP standby for the proxy. That is so if the node lacks the proxy's VIP, or if none of
+     * its VRRP instances is in the master state.
+     */
     boolean standsBy(Proxy proxy, List<Held> addresses) {
         boolean lacksVip = proxy.listen()
                 .address()

@@ -53,7 +53,11 @@ final class NetworkdDropIns {
                 .forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
     }
 
-    /** @param addresses a single node's addresses, each as {@code ADDRESS/BITS dev INTERFACE} */
+    /**
+     * Tells networkd to add these addresses. This is only for a node that does not use keepalived.
+     *
+     * @param addresses each in the form {@code ADDRESS/BITS dev INTERFACE}
+     */
     void add(List<String> addresses) {
         for (String line : addresses) {
             String[] words = line.split(" ", 3);

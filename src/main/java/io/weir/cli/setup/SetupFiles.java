@@ -63,7 +63,11 @@ public final class SetupFiles {
         this(etc, setup.configuration(), Optional.of(setup), Optional.empty(), serviceGroup);
     }
 
-    /** Prepares the files for joining a cluster. Without {@code setup}, there is no keepalived or BIRD file. */
+    /**
+     * Prepares the files for joining a cluster.
+     *
+     * @param setup supplies the keepalived and BIRD files; if it is empty, those files are not written
+     */
     public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
         this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }

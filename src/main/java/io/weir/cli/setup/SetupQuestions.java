@@ -137,7 +137,8 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Any answer in "suspects" may have caused the error. Each time the error recurs, ask for the next one.
+            // Several of the user's answers may have caused the error. Repeat the first of those questions. If the same
+            // error occurs again, repeat the second question, and so on.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);

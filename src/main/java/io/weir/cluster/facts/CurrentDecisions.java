@@ -22,7 +22,10 @@ final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** Lists the decisions of the given kinds, except drains and open circuit breakers that the store already has. */
+    /**
+     * Lists this node's check results, open circuit breakers and drains, limited to the given kinds. A drain or an open
+     * circuit breaker is omitted if the cluster's shared state ({@code store}) already has it.
+     */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -61,8 +64,9 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuit breakers and health overrides to facts for peers. They get the
-     * oldest possible timestamp, so that if one of them was cancelled on a peer, the cancellation wins.
+     * Converts the operator's drains, open circuit breakers and health overrides to the form that is shared with peers.
+     * A peer may have cancelled one of them while this node was down. So they get the oldest possible timestamp, which
+     * lets any change on a peer win.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

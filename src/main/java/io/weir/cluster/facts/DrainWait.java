@@ -103,7 +103,10 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** Handles a peer's clean shutdown. Its flows are taken over later than after a crash, so drains wait longer. */
+    /**
+     * Handles a peer's clean shutdown. The peer may only be restarting, so other nodes wait for
+     * {@link Replication#ABSENCE} before they take over its flows. Drains must wait that much longer too.
+     */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }

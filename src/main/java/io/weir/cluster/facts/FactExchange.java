@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class FactExchange {
 
-    /** After health sharing is turned back on, the minimum delay before this node resends its failed checks. */
+    /** The minimum time that peers get to learn that this node has resumed sharing its health check results. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -73,11 +73,11 @@ public final class FactExchange {
     }
 
     /**
-     * Restores the target state that was saved before a restart. The state keeps its original timestamps, so newer
-     * decisions of peers override it. Call this method before any other. The engine receives the restored state when
+     * Restores the target state that was saved before a restart. The state keeps its original timestamps, so any newer
+     * change on a peer overrides it. Call this method before any other. The engine receives the restored state when
      * {@link #configured} is first called.
      *
-     * @param draining the peers that took part in drains before the restart; the drains wait for them to rejoin
+     * @param draining the peers that may still have connections to draining targets; drains wait for them to rejoin
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -138,7 +138,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // replaces any older overrides that are still queued for the engine
+        learned(facts); // apply the overrides on this node too, after any older ones that are still queued
     }
 
     /** Stores a target's state. Returns false if the target is not configured here and the store is full. */
@@ -270,8 +270,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Health sharing was turned back on, and all peers now know it. Resend this node's failed health checks,
-            // because a peer ignores them while it believes that sharing is off here.
+            // This node has resumed sharing its health check results. A peer ignores those results until it learns of
+            // the change. All peers know by now, so resend the failed checks.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }

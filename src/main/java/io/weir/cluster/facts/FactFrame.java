@@ -30,20 +30,22 @@ sealed interface FactFrame {
     }
 
     /**
-     * A fact about a target, and its age. The fact expires some time after the last node has removed the target.
+     * A target's health, circuit or drain state, as it is sent to a peer. The state is kept as long as any node has the
+     * target configured, and expires some time after that.
      *
-     * @param ageMs the time since any node was last known to have the target configured; 0 if the sender has it now
+     * @param ageMs how long the target has been missing from all known configurations; 0 if the sender has it
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
      * Starts a synchronization of facts, which are the shared health, circuit and drain states of targets.
      *
-     * @param buckets one hash for each bucket of the sender's facts
+     * @param buckets a summary of the sender's facts. The facts are divided into buckets, and each bucket has one hash
      * @param kinds the kinds of facts that the sender shares
-     * @param checks a hash of the sender's health check configuration, or 0 if the sender runs all checks itself
-     * @param unconfirmed the facts that will expire on the sender, because it does not have their targets configured.
-     *     If the receiver has such a target configured, it renews the fact by sending it back with age 0
+     * @param checks a hash of the sender's health check configuration. Nodes with equal hashes divide the checks among
+     *     themselves. It is 0 if the sender runs all checks itself
+     * @param unconfirmed facts about targets that are not configured on the sender. The sender will soon delete them.
+     *     To prevent that, a receiver that still has such a target sends the fact back
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -62,9 +64,10 @@ sealed interface FactFrame {
     record Wanted(long buckets) implements FactFrame {}
 
     /**
-     * Ends the response to a {@link Digest}.
+     * Ends the response to a synchronization request ({@link Digest}).
      *
-     * @param checks a copy of {@link Digest#checks}. If the requester's hash has changed since, it must ask again
+     * @param checks the hash of the requester's health check configuration, copied from the request. If that
+     *     configuration has changed in the meantime, the requester must send a new request
      */
     record Done(long checks) implements FactFrame {}
 

@@ -19,11 +19,15 @@ import java.util.function.Predicate;
  * while its target is configured on this node. Other facts are kept for a while, because a peer may have a newer or
  * older configuration.
  *
- * <p>A fact starts to age when no node is known to have the target configured. At the age {@link #staleMs}, nodes stop
- * sending the fact. They delete it only at twice that age, so that no peer is still sending it by then.
+ * <p>A fact starts to age when no node is known to have the target configured. The limits are multiples of the interval
+ * between two synchronizations with a peer ({@code :push-pull-interval-ms}):
  *
- * <p>The stale age is six push-pull intervals, so a target that returns within twelve intervals is still drained or
- * unhealthy.
+ * <ul>
+ *   <li>After 6 intervals ({@link #staleMs}), nodes stop sending the fact.
+ *   <li>After 12 intervals, they delete it. By then, no peer is still sending it.
+ * </ul>
+ *
+ * <p>So a target that is configured again within 12 intervals is still drained or unhealthy.
  */
 final class FactStore {
 
@@ -143,7 +147,10 @@ final class FactStore {
         }
     }
 
-    /** Returns the facts that will expire unless a peer confirms that their targets are still configured. */
+    /**
+     * Lists the entries whose targets no node seems to have configured any more. They will be deleted unless a peer
+     * confirms that it still has the target.
+     */
     List<FactKey> unconfirmed(long now) {
         return entries.entrySet().stream()
                 .filter(entry -> age(entry.getKey(), entry.getValue(), now) >= CONFIRM_AFTER * interval)

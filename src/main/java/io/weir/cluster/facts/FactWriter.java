@@ -50,7 +50,10 @@ final class FactWriter {
     /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
     static final int MAX_TEXT_BYTES = 240;
 
-    /** The maximum size of a list element in bytes: enough for 64-byte names, an address, two times and a text. */
+    /**
+     * The maximum size in bytes of one entry in a frame, such as one target's state. It has room for 64-byte names, an
+     * address, two timestamps and an error text.
+     */
     private static final int MAX_MEMBER_BYTES = 800;
 
     private static final int HEAD = 4;

@@ -15,12 +15,14 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which targets this node checks, and which of its peers' health reports it trusts. A peer's "unhealthy" report
- * is trusted only while the peer is alive and still checks the target. Otherwise the report would never be withdrawn. A
- * node that finds the target healthy may replace an untrusted report. An operator's reports are always trusted.
+ * Decides which targets this node checks, and which health reports it trusts.
  *
- * <p>Older Weir versions follow the latest check result of any node, and also share circuits that failed checks have
- * opened.
+ * <p>A peer that reports a target as unhealthy must later report its recovery. The peer cannot do so if it has died or
+ * no longer checks the target. Its report is then untrusted, and any node that finds the target healthy may replace it.
+ * An operator's reports are always trusted.
+ *
+ * <p>Peers that run an older Weir version do not apply these rules. They follow the latest check result of any node.
+ * They also share the circuit breakers that their failed checks have opened.
  */
 final class HealthTrust {
 
@@ -87,7 +89,10 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops sharing health. Drops overrides that came from peers, and rechecks each target with a health report. */
+    /**
+     * Stops sharing health with peers. Removes the health overrides that came from peers. Also requests a new local
+     * check of every target whose health was shared.
+     */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -117,7 +122,10 @@ final class HealthTrust {
         }
     }
 
-    /** Whether a decision may be sent to peers. False only for a check result of a target assigned to other nodes. */
+    /**
+     * Whether this node may send a change of a target's state to its peers. It must not send its check result if other
+     * nodes are responsible for checking that target.
+     */
     boolean mayShare(Decision decision) {
         return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
     }

@@ -44,7 +44,7 @@ final class LocalDecisions {
         clock = clock.heard(time, wall);
     }
 
-    /** Creates decisions that withdraw this node's check results for targets that are no longer configured. */
+    /** Returns a "no longer checked" notice for each target that this node has checked and that is now removed. */
     List<Decision> withdrawn(Predicate<ProxyTarget> gone) {
         return ownChecks.keySet().stream()
                 .filter(gone)
@@ -54,10 +54,12 @@ final class LocalDecisions {
     }
 
     /**
-     * Converts a decision about a target to a fact for the peers. Returns empty if it changes nothing.
+     * Converts a local change, such as a check result or a drain, to the target state to send to peers. Returns empty
+     * if there is nothing to send.
      *
      * @param current the target's current state in the cluster
-     * @param reportsHealthy whether to send a successful check result if the cluster has no report on the target yet
+     * @param reportsHealthy applies only if the cluster has no health report for the target yet. A successful check is
+     *     then sent only if this is true
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -92,8 +94,10 @@ final class LocalDecisions {
     /**
      * Whether to send a check result to peers. A failure is sent unless this node has already reported the same error.
      *
-     * <p>A success is sent only to cancel a failure report. To cancel a trusted report, this node's previous check must
-     * have failed too. This keeps a newly started node from overruling a live peer with its first check.
+     * <p>A success is sent only if the cluster considers the target unhealthy. The failure may have been reported by an
+     * operator, or by a live node that still checks the target. In that case, this node must have seen the target
+     * recover: its own previous check must have failed. Otherwise a newly started node could overrule a live peer with
+     * its first check.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,
@@ -113,8 +117,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Creates the cluster's first "healthy" report for a target. The report is tentative ({@code upheld} is false), so
-     * that a peer whose check failed at the same moment can override it.
+     * Creates a "healthy" report for a target that no node has reported on yet. A peer's check may have failed at the
+     * same moment. So the report has {@code upheld} set to false, which asks such a peer to send its failure again.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);
@@ -149,7 +153,12 @@ final class LocalDecisions {
         return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
-    /** Converts a decision about a target to a fact for the peers, timestamped later than {@code current}. */
+    /**
+     * Converts a local change, such as a check result or a drain, to the target state to send to peers.
+     *
+     * @param current the target's state in the cluster. The result gets a later timestamp, so that it replaces this
+     *     state
+     */
     SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         HybridTime at = clock.after(current.map(SharedFact::at));
@@ -195,7 +204,10 @@ final class LocalDecisions {
         return doubted;
     }
 
-    /** Returns this node's failed checks that contradict a peer's tentative report (see {@link #healthy}). */
+    /**
+     * Returns the failed checks that this node must send again. A peer asks for that with a "healthy" report whose
+     * {@code upheld} is false.
+     */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

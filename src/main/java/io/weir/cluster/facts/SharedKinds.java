@@ -8,8 +8,8 @@ import java.util.Set;
 /**
  * The kinds of target state (health, circuits, drains) that this node shares with its peers.
  *
- * <p>A reload can turn a kind off. The node then keeps only the state that began on it, and its peers no longer use its
- * check results or wait for its connections in a drain.
+ * <p>A reload can stop the sharing of a kind. This node then discards the state of that kind that came from peers. The
+ * peers in turn stop using this node's check results, or stop waiting for its connections in a drain.
  */
 final class SharedKinds {
 

@@ -39,8 +39,13 @@ final class DialedConnection implements AutoCloseable {
     }
 
     /**
-     * Flushes the written frames, and adds a keepalive request if one is due. A request is due if data was written
-     * since the previous request. That previous request must also be answered and at least {@code everyMillis} old.
+     * Flushes the written frames. Adds a keepalive request if all of these conditions hold:
+     *
+     * <ul>
+     *   <li>Data was written since the last request.
+     *   <li>The peer has answered the last request.
+     *   <li>The last request is at least {@code everyMillis} old.
+     * </ul>
      */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();
