@@ -17,8 +17,8 @@
  */
 #define OTHER_SLOTS 128
 /*
- * If the Maglev slots yield no usable target, this many targets from the group's member list are tried. This is enough,
- * because only the targets on the client's own host are unusable, and there are always fewer of those.
+ * How many targets from the group's member list are tried if the search of the Maglev slots fails. A target is unusable
+ * only if it runs on the client's own host. So 16 tries are enough unless that host runs 16 of the group's targets.
  */
 #define OTHER_MEMBERS 16
 

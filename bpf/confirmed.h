@@ -17,7 +17,10 @@
 #include "select/members.h"
 #include "unconfirmed.h"
 
-/* Applies an event to the packet's confirmed flow. Returns the previous state, or FLOW_NONE if nothing changed. */
+/*
+ * Applies a state machine event to the packet's flow, which must have completed its handshake. Returns the previous
+ * state, or FLOW_NONE if nothing changed.
+ */
 static __always_inline enum flow_state confirmed_change(const struct scratch *scratch, enum flow_event event,
 							__u8 added)
 {
@@ -151,7 +154,10 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* This is not a new connection: Weir's SYN proxy resent its SYN just as another CPU confirmed the flow. */
+	/*
+	 * A SYN from Weir's own SYN proxy is a retransmission, not a new connection. It can get here if another CPU
+	 * completed the flow's handshake at the same moment.
+	 */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
@@ -208,11 +214,12 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a direct server return packet must go to the server on this host without being balanced. This happens after
- * the VIP has moved to a peer: the peer has already balanced the packet, and this node's flow is stale.
+ * Whether to ignore a direct server return flow, and deliver its packet to the server on this host. This is needed if
+ * this host is also a backend server, and the VIP has moved to a peer. The peer now balances the packets, so the flow
+ * on this node is stale.
  *
- * A SYN ends the stale flow. Other packets do not update flow->seen, so the flow becomes idle here and the peer can
- * take it over.
+ * A SYN ends the stale flow. Other packets leave flow->seen unchanged, so the flow becomes idle on this node. That
+ * allows the peer to take the flow over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -297,7 +304,7 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* Some forwarding modes need a separate flow for each connection; see mode_reopens(). */
+	/* Reuse the closing flow for the new connection, unless its mode needs a new flow for each connection. */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;

@@ -31,17 +31,18 @@
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether to treat a packet from a target as unrelated to a deleted flow, although its addresses and ports match.
- * An unrelated packet is not answered with an RST.
- *
- * At TC egress, most packets count as unrelated, for two reasons. First, that hook cannot send an RST back. Second, the
- * packet may be from a target on this host, replying to a new connection that another node has forwarded.
+ * A packet from a target has the addresses and ports of a deleted flow, but may belong to a newer connection. Returns
+ * true if Weir must ignore the deleted flow, and so must not answer the packet with an RST.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
 {
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
+	/*
+	 * At TC egress, the sender may be a target on this host that is replying on a new connection, which another
+	 * node has forwarded. This hook could not send an RST back anyway.
+	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;
 	return !mode_translates_source(flow) && is_direct_reply_after_deletion(context, packet);

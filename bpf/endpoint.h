@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Handles connections that a peer node forwards, but whose server or client runs on this host. This host has a replica
- * of the peer's flow (a "shadow"). A packet that matches a shadow normally means a failover, so this host takes the
- * connection over. Packets of the local server or client match the shadow too, but must not cause a takeover.
+ * Handles servers and clients that run on a load balancer node.
  *
- * After the VIP has moved, the server of a NAT flow may be on this host and the VIP on a peer. In that case the peer
- * translates the requests, and this host may translate the replies.
+ * Suppose that a server runs on this host, and that a peer has the VIP and forwards a connection to this server. The
+ * peer also sends this host a replica of the flow (a "shadow"). Normally, a packet that matches a replica is a sign of
+ * a failover, and this host takes the connection over. But the packets of the local server always pass through this
+ * host, so they must not cause a takeover. The same holds for the packets of a local client.
+ *
+ * With NAT, the two nodes may share the work: the peer translates the requests, and this host translates the replies.
  *
  * To find out whether this host has the VIP, this code asks the kernel's routing table. A BPF map could be out of date,
  * because the VIP can move while the Weir process is not running.
@@ -50,8 +52,8 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether the flow's listener uses full NAT, even if the flow itself uses plain NAT. The servers of such a listener can
- * have any gateway, so their replies may bypass the node that has the VIP.
+ * Whether the flow's listener is configured for full NAT. The flow's own mode does not always show this, because such a
+ * listener uses plain NAT for a target on the same host; see translates_source().
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
@@ -63,14 +65,14 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a local server's reply must leave untranslated, because the node that receives it will apply NAT. There are
- * two cases:
+ * Whether a reply from a server on this host must leave without NAT, because the node that receives it will translate
+ * it. "scratch" must hold the reply's flow and rewrite. There are two cases:
  *
- * 1. The flow uses full NAT. The reply goes to the node that has the source NAT address.
- * 2. A peer owns the flow and the VIP, and the reply leaves through a gateway. This case applies only if both the flow
- *    and its listener use plain NAT, where the server's gateway must be the node with the VIP.
+ * 1. Full NAT. The reply is addressed to the NAT source address, so it reaches the node that has this address.
+ * 2. Plain NAT, if a peer owns the flow and has the VIP. Plain NAT requires the server's gateway to be the node with
+ *    the VIP. So a reply that is routed through a gateway reaches that peer.
  *
- * "scratch" must hold the reply's flow and rewrite.
+ * Case 2 does not apply if the listener is configured for full NAT, because its servers may use any gateway.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {
@@ -83,13 +85,13 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * Whether a client's direct server return (DSR) packet must go to the server on this host instead of being balanced. In
- * DSR, every server has the VIP as a local address. There are two cases:
+ * Whether a client's packet must be delivered to the server on this host without load balancing. This concerns direct
+ * server return, where every server has the VIP as a local address. There are two cases:
  *
- * 1. Weir on another server has already balanced the packet to this host. The sign is a source MAC that belongs to a
- *    server of the same VIP. Only Weir forwards such a packet, because that server's kernel would deliver it locally.
- * 2. A client on this host uses the VIP as its source address. A server on another host would send the replies to the
- *    VIP, that is, to itself.
+ * 1. The packet has already been balanced, by Weir on another server of this VIP. Its source MAC shows this. A server's
+ *    kernel never forwards a packet for the VIP, so a packet with a server's MAC must come from Weir.
+ * 2. The client runs on this host and uses the VIP as its source address. No other server could answer this client: a
+ *    reply to the VIP would never leave that server's host.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {
@@ -107,8 +109,9 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a packet that matches no flow must be delivered to the direct server return (DSR) server on this host instead
- * of being balanced. "service" is the packet's listener, or NULL.
+ * Whether a packet must skip load balancing instead of opening a new flow. This can happen with direct server return,
+ * if this host is also one of the VIP's servers; is_for_own_server() lists the cases. "service" is the packet's
+ * listener, or NULL.
  */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)

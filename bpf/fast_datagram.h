@@ -16,9 +16,9 @@
 #include "fast_handshake.h"
 
 /*
- * To translate replies, Weir stores a flow record for each pair of client socket and target. This many times per
- * second, a datagram takes the slow path to renew that record. The slow path also ends any flow that the client still
- * has from before :per-datagram was enabled.
+ * How often per second a flow record is renewed. Weir keeps one record for each pair of client socket and target, to
+ * translate the replies. To renew a record, one datagram takes the slow path. This also lets the slow path end an old
+ * flow, as described above.
  */
 #define RENEWALS_A_SECOND 4
 
@@ -78,8 +78,8 @@ static __always_inline void entry_from_datagram(struct flow_entry *entry, const 
 }
 
 /*
- * Finds the bucket of a datagram's record. Call this before building the record, so that the bucket can be prefetched
- * while the record is built.
+ * Computes where in the flow table the record for this client and target belongs, and stores the position in "entry".
+ * Call this before filling in the rest of "entry", so that the CPU can prefetch that part of the table meanwhile.
  */
 static __always_inline void locate_datagram_record(struct flow_entry *entry, const struct packet *packet,
 						   const struct target *target, const struct settings *settings)

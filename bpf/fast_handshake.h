@@ -326,7 +326,10 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	     !fits_with_tunnel(&packet, &entry->flow, &counters->hop)))
 		return SLOW_PATH;
 	handshake_us = entry->flow.handshake; /* read before entry_confirm() overwrites the field */
-	/* With direct server return, this host never sees the SYN-ACK. So apply ON_SYN_ACK here, before ON_CONFIRM. */
+	/*
+	 * The state machine expects a SYN-ACK before it marks a flow as established (ON_CONFIRM). With direct server
+	 * return, the SYN-ACK bypasses this host. So apply the SYN-ACK event here, as if the packet had been seen.
+	 */
 	entry_confirm(entry, flow_next(flow_next(read.word, ON_SYN_ACK, 0), ON_CONFIRM, 0));
 	if (!write_if_unchanged(&read, entry))
 		return SLOW_PATH;
@@ -335,7 +338,10 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	count_handshake(counters, flow_proxy(&entry->flow), entry->flow.target, HANDSHAKE_COMPLETED);
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
-		/* Call totals_flush() only to create the flow's element in the map "totals", as the slow path does. */
+		/*
+		 * Allocate the flow's counters in the map "totals" now, as the slow path does. There is nothing to
+		 * flush yet, but totals_flush() creates missing counters.
+		 */
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}

@@ -24,13 +24,18 @@ enum fast_result {
 	FAST_TRACE = -5, /* continue with trace_begin() */
 	FAST_DATAGRAM_V4 = -6, /* continue with forward_datagram_v4() */
 	FAST_DATAGRAM_V6 = -7, /* continue with forward_datagram_v6() */
-	FAST_FLOW = -8, /* run the fast path again, because forward_datagram() cannot handle the packet */
+	/*
+	 * The :per-datagram code has declined the packet. Run the fast path again, now with SKIP_DATAGRAM, so that it
+	 * looks for an ordinary flow.
+	 */
+	FAST_FLOW = -8,
 	FAST_TAKE_PORT = -9, /* continue with balance() at STEP_TAKE_PORT, to search for a NAT source port */
 };
 
 /*
- * The fast path may hand a packet to the tracing code (FAST_TRACE) or to the per-datagram code (FAST_DATAGRAM_*), and
- * then run again for the same packet. These flags keep the second run from repeating that handover.
+ * Flags for running the fast path a second time on the same packet. For example, the first run returns FAST_TRACE, and
+ * the caller starts a trace. The caller then runs the fast path again with SKIP_TRACE, or it would get FAST_TRACE
+ * again. SKIP_DATAGRAM likewise prevents a second FAST_DATAGRAM_* result.
  */
 enum fast_skip {
 	SKIP_TRACE = 1,

@@ -19,8 +19,10 @@
 
 /*
  * Whether a stored flow record translates packets in the same way as a newly built record ("fresh"). The two can differ
- * after a reload, or after a change of the host's address. Comparing flow.source would not work, because two different
- * values of that field can name the same source NAT address; see is_own_vip().
+ * after a reload, or after a change of the host's address.
+ *
+ * To detect a changed address, the source NAT addresses themselves are compared. flow.source is only a reference to an
+ * address, and two different references can lead to the same address; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -51,11 +53,11 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 }
 
 /*
- * Inserts the flow record for a datagram that needs no source NAT. The same client port may already have a record for
- * the same target, but through another VIP. The two records cannot coexist, because a reply from the target would match
- * both. So the older record is removed, and replies are translated to the VIP that the client used last.
+ * Inserts the flow record for a datagram that needs no source NAT.
  *
- * If the other listener does not have :per-datagram, its flow stays, and all replies come from that listener.
+ * Suppose that a client socket has reached this target through VIP A, and now reaches it through VIP B. A reply from
+ * the target would match the records of both VIPs. So the record for A is removed, and replies appear to come from B.
+ * The exception is a listener on A without :per-datagram. Its flow stays, and all replies appear to come from A.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
@@ -93,8 +95,9 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * If the datagram must be fragmented, each fragment will pass through this function again. So leave the rate
-	 * limits and the insertion of the flow record to that later pass.
+	 * Weir splits an oversized datagram into fragments, and injects them at ingress like new packets (see
+	 * output/fragmentation.h). They will reach this function too. So leave the rate limits and the insertion of the
+	 * flow record to the fragments.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

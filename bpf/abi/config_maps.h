@@ -190,9 +190,11 @@ struct {
 } settings SEC(".maps");
 
 /*
- * For direct server return: recognizes packets that Weir on another backend server has already balanced to this host.
- * If this host is a backend server of a VIP, the map holds the MAC addresses of that VIP's other backend servers.
- * Written by user space. See is_for_own_server() in endpoint.h.
+ * The MAC addresses of the other servers behind a direct server return VIP. User space fills this map only if this host
+ * is itself one of the VIP's servers.
+ *
+ * Weir may run on those servers too. A packet from one of their MACs has already been load-balanced, so this host must
+ * not balance it again. See is_for_own_server() in endpoint.h.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

@@ -160,7 +160,10 @@ struct question {
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
-	/* true if this connection has ended; the answer then describes the client's next connection */
+	/*
+	 * True if the connection in "ends" has already ended. The target in "ends" is then the one that a new
+	 * connection from the same client port would get.
+	 */
 	__u16 is_over;
 	__u32 group_offset; /* where the Maglev table of the selected target group starts; group_size is its length */
 	__u32 group_size;

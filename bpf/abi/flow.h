@@ -36,7 +36,8 @@ enum flow_state {
 	 * evicted before flows in this state.
 	 */
 	FLOW_GUEST = 12,
-	FLOW_GUEST_CLOSING = 13, /* the flow was in FLOW_GUEST, and its target has sent a FIN */
+	/* A TCP connection that stayed half open because the table was full, and whose target has since sent a FIN. */
+	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
 	 * translate the target's replies, and is never confirmed.
@@ -52,10 +53,10 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	/*
-	 * This node has taken the flow over from a peer. The flag is set in the flow's EVENT_OPENED event.
-	 *
-	 * With :on-idle :reset, the flag is also set in the flow record, where it keeps the flow from being reset as
-	 * idle. The flow's first packet on this node clears the flag; see resets_when_idle() in flow/state.h.
+	 * This node has taken the flow over from a peer. The flag appears in two places:
+	 * - In an EVENT_OPENED event, it tells user space that the connection is not new.
+	 * - In a flow record, it keeps :on-idle :reset from resetting the flow, which may only look idle to this node.
+	 *   The flow's first packet on this node clears the flag; see resets_when_idle() in flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -174,11 +175,11 @@ struct flow {
 	};
 	union {
 		/*
-		 * A confirmed flow counts its packets and bytes here. The counts are moved to the map "totals" before
-		 * they can overflow; see flow/totals.h.
+		 * The packet and byte counts of an established flow. They are moved to the map "totals" before they can
+		 * overflow; see flow/totals.h.
 		 *
-		 * While a flow with a PROXY header is half open, the upper 32 bits hold the sequence number of the
-		 * client's first byte instead.
+		 * Nothing is counted here during the handshake. So a flow with a PROXY header borrows the upper 32 bits
+		 * during that time, to store the sequence number of the client's first byte.
 		 */
 		__u64 recent_totals;
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
@@ -220,8 +221,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * The client already uses this source port for a connection to the target that bypasses the VIP (see flow/direct.h).
- * This flow would collide with that connection, so a retransmitted SYN goes to another target.
+ * This bit is set if the flow collides with a direct connection: the client is already connected to the target's own
+ * address from the same source port (see flow/direct.h). Weir then sends the retransmitted SYN to another target.
  */
 #define ANSWERED_DIRECT 2
 /*
@@ -241,8 +242,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
 	/*
-	 * Always 0. A lookup may read this cache line as a struct flow, whose state lies in these eight bytes. State 0
-	 * (FLOW_NONE) marks a free record, so the lookup skips it.
+	 * Always 0. These bytes are where a struct flow has its state, and state 0 means "free". So a lookup that
+	 * mistakes this struct for a flow record skips it.
 	 */
 	__u64 none;
 	__be32 client[4];
@@ -303,8 +304,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * If the VIP and the target differ in address family, the check's packets are converted to the VIP's family.
-	 * The converted packets use this address, which belongs to this host, as their source.
+	 * The client address that the target sees in this health check, if the VIP is IPv4 and the target IPv6 or the
+	 * reverse. The health check acts as the client, so this is an address of this host, in the VIP's family.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

@@ -46,14 +46,16 @@ struct hello_counts {
 WEIR_ASSERT_SIZE(struct hello_counts, 72);
 
 /*
- * The global state of SNI routing. Its timeouts are driven by a "timer packet" that loops through a veth pair, see
- * sni/tick.h. User space writes "key" and "interface"; the data path writes the other fields.
+ * The global state of SNI routing. User space writes "key" and "interface"; the data path writes the other fields.
+ *
+ * SNI routing uses a packet as its timer. This "timer packet" loops through a veth pair, and each round triggers a scan
+ * of the waiting connections for timeouts; see sni/tick.h.
  */
 struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
-	__u32 interface; /* the veth interface that the timer packet is sent to; 0: none */
-	__u32 ticked;	 /* when the timer packet last triggered a check for expired timers, in jiffies */
-	__u32 cursor;	 /* the index of the next struct hello_set to check for expired timers */
+	__u32 interface; /* the veth interface through which the timer packet loops; 0: none */
+	__u32 ticked;	 /* when the waiting connections were last scanned for timeouts, in jiffies */
+	__u32 cursor;	 /* where that scan continues: a bucket (struct hello_set) of the connection table */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct hello_state, 32);
@@ -141,7 +143,11 @@ struct hello {
 	__u8 stage;
 	__u8 outcome;  /* the ClientHello parser's result (enum hello_outcome), before the SNI route is looked up */
 	__u8 tries;    /* how often the SYN or ClientHello was sent to the target since "stage" last changed */
-	__u8 wakeups;  /* how many times sni/tick.h has tried to run the handler for the current timeout */
+	/*
+	 * When the connection's timer expires, sni/tick.h injects an empty segment to trigger the timeout handling. It
+	 * repeats this every second until the timeout is handled. This field counts those attempts.
+	 */
+	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */
 	__u8 pad[5];
@@ -167,14 +173,14 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
 	/*
-	 * The smallest MSS that the proxy's targets have announced; 0: none yet. Some targets just echo the client's
-	 * MSS, so a value that is not below the client's MSS is ignored.
+	 * The smallest MSS that the proxy's targets have announced; 0: none yet. A target's MSS counts only if it is
+	 * smaller than the client's MSS, because some targets just repeat the client's value.
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
 	__u32 mss_lowered; /* when "mss" was last lowered; clients that connected earlier were offered a larger MSS */
 	__u32 declines_sack;
-	__u32 sack_seen;   /* when a target last declined SACK */
+	__u32 sack_seen;   /* when a target last refused SACK; declines_sack is valid for one day from then */
 };
 WEIR_ASSERT_SIZE(struct target_options, 20);
 

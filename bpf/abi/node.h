@@ -41,8 +41,9 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * The ID of a proxy that listened on the interface, or 0. The data path looks up only the key with 0. User
-	 * space stores the keys with proxy IDs so that it can read them back after a restart.
+	 * 0, or the ID of a proxy that used to listen on the interface. The data path always looks an interface up with
+	 * 0 here. The additional keys with proxy IDs are only for user space, which reads them after a restart to learn
+	 * which proxies used the interface.
 	 */
 	__u32 proxy;
 };
@@ -128,19 +129,21 @@ struct settings {
 	/* The most flows that this node forwards. The table has extra room for the same number of peers' flows. */
 	__u32 max_flows;
 	/*
-	 * The number of flows at which the table counts as nearly full.
+	 * The number of flows at which the table counts as nearly full. Weir then saves space in two ways:
 	 *
-	 * - Once all flows together reach this number, new UDP and DSR (direct server return) flows stay half open.
-	 * - Once the non-DSR TCP flows alone reach this number, a client's RST makes its flow expire early. Until then,
-	 *   a client's RST does not shorten the timeout, because the RST may be forged.
+	 * - If the total number of flows reaches it, new UDP and direct server return (DSR) flows get no permanent
+	 *   record. They are still forwarded, but their records can be evicted.
+	 * - If the TCP flows of the NAT modes alone reach it, a flow expires early after its client's RST. Normally
+	 *   such a flow keeps its full timeout, because the RST may be forged.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
 	/* Nonzero if this node replicates its flows to peers. FINs and RSTs then cause an EVENT_CLOSE_FLAGS. */
 	__u32 replicates;
 	/*
-	 * A 128-bit filter that quickly rules out addresses that are not ours. The XOR of an address's bytes selects
-	 * one bit. If that bit is set, the address has never been a VIP or a NAT source address.
+	 * A 128-bit filter that quickly recognizes packets for other hosts. Each IP address hashes to one bit (the hash
+	 * is the XOR of its bytes). User space clears the bit of every address that is or was a VIP or a NAT source
+	 * address. So if the bit of an address is still set, the address is neither.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
@@ -181,9 +184,11 @@ struct settings {
 	 */
 	__u64 datagram_ports;
 	/*
-	 * Tells the fast path which IPv4 listeners may have IPv6 targets. When a listener forwards to an IPv6 target,
-	 * the data path sets the bit that cross_family_bit() selects. A wrong bit is harmless: it costs only a few more
-	 * comparisons in the flow table.
+	 * A hint that tells the fast path which IPv4 listeners have IPv6 targets. The flows of these listeners are
+	 * stored in the IPv6 format, and the hint decides which format a lookup tries first. So a wrong hint only makes
+	 * the lookup a little slower.
+	 *
+	 * The data path sets a listener's bit (see cross_family_bit()) when it translates a client's packet to IPv6.
 	 */
 	__u64 cross_family_listeners;
 };
@@ -196,8 +201,8 @@ WEIR_ASSERT_SIZE(struct settings, 312);
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
 	/*
-	 * The number of queued packets. Besides IP fragments, this includes TCP segments that wait for the target to
-	 * acknowledge the PROXY header. User space resets the number when it creates the veth pair.
+	 * The number of packets in the queue. These are IP fragments, and also TCP segments that wait for the target to
+	 * acknowledge the PROXY header. User space resets the number when it creates the queue.
 	 */
 	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */

@@ -46,7 +46,11 @@ enum order_work {
 enum order_result {
 	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* this node already owns the flow and keeps it; ORDER_CLAIM still removes the replica */
+	/*
+	 * This node already has its own flow for the connection, and keeps that flow. If the command was a takeover
+	 * (ORDER_CLAIM), the replica is no longer needed and has been removed.
+	 */
+	ORDER_KEPT = 2,
 	ORDER_REFUSED = 3, /* the table has no space for the flow; for ORDER_CLAIM, the replica stays in place */
 	ORDER_UNKNOWN = 4, /* the replica is stored, but cannot be taken over, because its target is unknown here */
 	ORDER_OUTDATED = 5, /* not stored, because another peer owns a newer connection from the same client port */
@@ -68,8 +72,9 @@ struct flow_order {
 	__u8 proxy[3];
 	__u8 work;     /* enum order_work */
 	__u8 result;   /* enum order_result, written by the program */
-	__u8 heir;     /* for ORDER_TURN: the peer that becomes the flow's owner */
-	__u8 scales;   /* scales, source_port, source and mode are copied from struct flow */
+	__u8 heir;     /* the new owner, if the command reassigns a replica to another peer (ORDER_TURN) */
+	/* The next four fields are copies of the fields with the same names in struct flow. */
+	__u8 scales;
 	__be16 source_port;
 	__u8 source;
 	__u8 mode;

@@ -13,7 +13,7 @@
  */
 struct service_key {
 	__be32 address[4];
-	__u32 interface; /* 0 for a VIP */
+	__u32 interface; /* the interface that the listener is bound to; 0 if it is bound to a VIP instead */
 	__u8 protocol;
 	__u8 family; /* FAMILY_ANY for a listener without an address */
 	__be16 port;
@@ -38,7 +38,11 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_HAS_VIP = 4,	/* the listener has a VIP, and so can continue connections that began on another node */
+	/*
+	 * The listener is bound to a VIP, not to an interface. A VIP can move here from another node while its
+	 * connections are open. So this listener may adopt a TCP connection without having seen its SYN.
+	 */
+	SERVICE_HAS_VIP = 4,
 	SERVICE_SAME_PORT = 8,	/* multi-port listener: if a target has no port, keep the packet's destination port */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
@@ -73,8 +77,9 @@ struct service {
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
 	/*
-	 * The listener's first IPv4 VIP and first IPv6 VIP, as indices in the map "sources"; 0: none. With
-	 * SERVICE_CROSS_FAMILY, they can serve as the source address of packets translated between IPv4 and IPv6.
+	 * Possible NAT source addresses for translation between IPv4 and IPv6 (SERVICE_CROSS_FAMILY). vips[0] is the
+	 * listener's first IPv4 VIP, and vips[1] is its first IPv6 VIP. Like all NAT source addresses, they are stored
+	 * as indices in the map "sources"; 0: none.
 	 */
 	__u8 vips[2];
 	__u8 pad[2];

@@ -23,9 +23,11 @@ struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
 	/*
-	 * The port's previous connection, which may still be in TIME-WAIT on the target; 0 if there is none.
-	 * Bits 15-11: the top 5 bits of its last TCP sequence number.
-	 * Bits 10-0: the time at which TIME-WAIT began. See mode/source_port.h.
+	 * Two values that describe the port's TIME-WAIT state on the target; see mode/source_port.h.
+	 * - Bits 15-11: the top 5 bits of the closed connection's last TCP sequence number.
+	 * - Bits 10-0: the time at which TIME-WAIT began.
+	 *
+	 * The field is 0 if no TIME-WAIT state has been recorded.
 	 */
 	__u16 rest;
 };

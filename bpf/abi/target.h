@@ -130,8 +130,8 @@ struct connection_counts {
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	/*
-	 * The traffic and handshakes of this proxy with this target. They are counted here only if the proxy has no
-	 * slot in target_counters.proxies.
+	 * The traffic and handshakes between this proxy and this target. The first two proxies that use a target are
+	 * counted in struct target_counters instead, which is faster. These fields serve any further proxies.
 	 */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;

@@ -17,11 +17,13 @@ static __always_inline bool is_forgeable(const struct flow *flow)
 }
 
 /*
- * Whether the table is too full for another forgeable flow (see is_forgeable()). That is so in two cases:
- * - All flows together have reached the high watermark (3/4 of the table).
- * - Forgeable flows alone fill half of the table (2/3 of the high watermark).
+ * Whether the table is too full for another UDP or direct server return (DSR) flow. Weir cannot verify the client
+ * address of these flows, so an attacker could forge enough of them to crowd out all other connections. To prevent
+ * that, the table counts as full for them in two cases:
+ * - All flows together fill 3/4 of the table (the high watermark).
+ * - UDP and DSR flows alone fill half of the table (2/3 of the high watermark).
  *
- * These limits reserve room for TCP connections in the NAT modes. They do not apply if all proxies use DSR.
+ * These limits do not apply if all proxies use DSR, because there are then no other connections to protect.
  */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {

@@ -50,7 +50,11 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 
 struct conflicts {
 	enum confirm_result result;
-	__u32 unevictable; /* how many unevictable records share the hash of this client address and port */
+	/*
+	 * How many records this client address and port already has, not counting half-open ones. The records are
+	 * matched by hash only. The count is used to enforce the limit UDP_FLOWS_OF_PORT.
+	 */
+	__u32 unevictable;
 	/* With CONFIRM_AFTER_CLEANUP, these two fields hold the first 8 bytes and the id of the record to remove. */
 	__u64 obsolete_word;
 	__u64 obsolete;
@@ -156,7 +160,10 @@ static __always_inline enum confirm_result resolve_conflicts(struct flow_entry *
 	return CONFIRM_DONE;
 }
 
-/* Checks the flow limits and removes obsolete records. Returns CONFIRM_DONE if the entry's flow can be confirmed. */
+/*
+ * Prepares to mark the entry's flow as established. Checks that the table has room, and removes leftover records that
+ * have the same addresses and ports. Returns CONFIRM_DONE if the flow may become established.
+ */
 static __always_inline enum confirm_result prepare_confirm(struct flow_entry *entry, const struct settings *settings)
 {
 	const struct expiry *expiry = expiry_find();
@@ -168,7 +175,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	if (entry->states == HALF_OPEN) /* no conflict: all records of this client address and port are half open */
+	/* Skip the search for conflicts if this half-open flow is the only flow from its client address and port. */
+	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
 }
@@ -186,8 +194,9 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * Reset the start time of a half-open TCP flow, but not of a UDP flow. Session persistence uses the target of a
-	 * client's newest flow, so a UDP flow must not look newer than flows that began after it.
+	 * For TCP, flow->created moves to the end of the handshake. A UDP flow keeps its original time, or it could
+	 * look newer than flows that began after it. That would mislead session persistence, which uses the target of a
+	 * client's newest flow.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -238,12 +247,15 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Calls flow_confirm() for a packet, and counts the result. Confirmation can fail in these ways:
+ * Tries to mark a flow as established because one of its packets has arrived, and updates the statistics. The attempt
+ * can fail in these ways:
  *
- * - CONFIRM_TABLE_FULL: a half-open flow moves to FLOW_GUEST, where it stays unconfirmed and can be evicted.
- * - CONFIRM_REPLY_TAKEN: the flow stays half open. A later packet can confirm it once the conflicting flow has ended.
+ * - CONFIRM_TABLE_FULL: there is no room for another established flow. The flow is still forwarded, but in the state
+ *   FLOW_GUEST, in which it can be evicted.
+ * - CONFIRM_REPLY_TAKEN: the target's replies would also match another flow. This flow stays half open, and a later
+ *   packet tries again.
  *
- * A failure does not change a replica of a peer's flow.
+ * If the flow is a replica of a peer's flow, it simply remains a replica in both cases.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {

@@ -142,8 +142,8 @@ __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum hand
 
 /*
  * Counts a handshake event for the target, both in total and per proxy. Circuit breakers need the count per proxy,
- * because two proxies can reach different services on one target. This happens if the target has no configured port, so
- * that each connection keeps its destination port.
+ * because a target without a configured port can stand for several services. For example, one proxy may reach it on
+ * ports 80-89 and another on ports 440-449, and only one of these services may be failing.
  */
 static __always_inline void count_handshake(struct target_counters *counters, __u32 proxy, __u32 target,
 					    enum handshake_event event)

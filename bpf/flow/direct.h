@@ -1,24 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Tracks direct connections. A direct connection bypasses the VIP: it is routed through this host to a target's own
- * address. (This is unrelated to direct server return.) A client may use the same source port for a direct connection
- * and for a connection to a VIP. The target's replies then have the same addresses and ports in both connections. To
- * tell the replies apart, the TC program records each direct connection when it sees a packet from the client.
+ * Tracks direct connections. A direct connection is routed through this host to a target's own address instead of a
+ * VIP. (This is unrelated to direct server return.)
  *
- * The records are needed in two cases.
+ * A client may use the same source port for a direct connection and for a connection to a VIP. The target's replies
+ * then have the same addresses and ports in both connections. To tell the replies apart, the TC program records each
+ * direct connection when it sees a packet from the client. The records prevent two mistakes:
  *
- * First, a target may answer a SYN with a bare ACK, because it still has an old connection from the client's port,
- * usually in TIME-WAIT. Normally Weir forwards this ACK, and the client responds with an RST that removes the old
- * connection (RFC 9293 section 3.5.1). But if the old connection is a direct one, the client may still be using it.
- * Weir must not cause a reset in that case, so it sends the client's next SYN to another target.
+ * 1. Resetting a direct connection. If a target still has a connection from the client's port, it answers a new SYN
+ *    with a bare ACK. Normally that connection is in TIME-WAIT, so Weir forwards the ACK, and the client's RST then
+ *    removes the connection (RFC 9293 section 3.5.1). But a direct connection may still be in use. In that case, Weir
+ *    sends the client's next SYN to another target instead.
+ * 2. Translating a direct connection. Its SYN-ACK may match a flow that is left over from a connection to the VIP. Weir
+ *    must forward this SYN-ACK unchanged.
  *
- * Second, the SYN-ACK of a new direct connection may match a flow that is left over from a connection to the VIP. Weir
- * must then forward the SYN-ACK without translating it.
+ * Some direct connections have no record, so a connection to the VIP from the same port can reset them:
+ * - connections whose client packets bypass this host;
+ * - connections that have been idle since before Weir started;
+ * - the least recently used connections, if the map is full.
  *
- * Weir misses a direct connection if the client's packets bypass this host, or if the connection has been idle since
- * before Weir started. A connection to the VIP from the same port can then reset it. The map keeps only the most
- * recently used direct connections. Only TCP is tracked: UDP replies cannot be told apart. An operator avoids these
- * conflicts by giving the client two source ports or, for TCP, by routing both connections through Weir.
+ * UDP is not tracked at all, because its replies cannot be told apart.
+ *
+ * An operator can avoid all of these conflicts by giving the client two source ports. For TCP, it also helps to route
+ * both connections through Weir.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H
@@ -40,9 +44,9 @@ static __always_inline bool is_to_target(const struct packet *packet)
 }
 
 /*
- * Handles a SYN that is addressed straight to a target, bypassing the VIP. The flow table may still have an old flow
- * from the same client port to the same target, made through the VIP. If the target has already closed the old
- * connection, this function ends the old flow.
+ * Ends a leftover flow when a client sends a SYN to a target's own address. The client may have used the same source
+ * port before, to reach this target through the VIP. The flow of that old connection would match the replies of the new
+ * connection too. The flow is ended only if the target has already closed the old connection.
  */
 static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
 					    const struct settings *settings)
@@ -117,7 +121,10 @@ static __always_inline bool is_for_own_socket(hook_context *context, const struc
 					     state != BPF_TCP_LISTEN && state != BPF_TCP_TIME_WAIT;
 }
 
-/* Whether a target's TCP packet belongs to a recorded connection that bypasses the VIP, or to a socket of this host. */
+/*
+ * Whether a target's TCP packet belongs to a connection that was made to the target's own address instead of a VIP.
+ * Looks in the map "direct_connections" first, and then among this host's own sockets.
+ */
 static __always_inline bool matches_direct_connection(hook_context *context, struct packet *packet,
 						      const struct tcphdr *tcp)
 {
@@ -146,8 +153,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 	if (!tcp)
 		return false;
 	/*
-	 * The matching flow is waiting for the answer to its SYN, and that answer carries no data. So a non-SYN packet
-	 * with data is assumed to belong to a connection that bypasses the VIP.
+	 * The load-balanced flow has only sent its SYN so far, so the target cannot be sending data on it yet. A
+	 * non-SYN packet with data must therefore belong to another connection. Assume that it is a direct one.
 	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;

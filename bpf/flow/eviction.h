@@ -13,9 +13,13 @@
 
 #include "flow/table.h"
 
-/* Special values of flow_bucket.lru_stamp. A free position has the stamp 0. */
+/*
+ * Each position in a bucket has a 16-bit stamp (flow_bucket.lru_stamp), and the position with the lowest stamp is
+ * reused first. A free position has the stamp 0. A half-open flow has a stamp of up to LRU_MAX; the more recently it
+ * was used, the higher the stamp.
+ */
 #define LRU_MAX 0x7ffe
-#define LRU_GUEST 0x8000 /* flag for FLOW_GUEST records, so that other half-open flows are evicted first */
+#define LRU_GUEST 0x8000 /* added to the stamp of a flow that is half open only because the table was full */
 #define LRU_NEVER 0xffff
 
 /* Marks the record at position "way" as the most recently used. The caller must hold the bucket's lock. */

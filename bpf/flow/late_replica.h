@@ -4,11 +4,12 @@
  * connection's packets can reach this node before the peer has replicated the flow. This node silently drops such
  * packets during that second. The client retransmits them, and by then the replica has normally arrived.
  *
- * A node that has never had a peer does not wait. When such a node takes the VIP from another product, the clients of
- * that product then get their RST at once. TCP's backoff would otherwise stretch the wait to more than three seconds.
+ * A node that has never had a peer sends the RST at once. This matters when the node takes the VIP over from another
+ * product, whose connections are all unknown. Because of TCP's retransmission backoff, a wait of one second would delay
+ * the RST for those clients by more than three seconds.
  *
- * If the replica never arrives and the target sends first, only the target is reset. A client that waits for the
- * target's data then hangs until its own timeout.
+ * If the replica never arrives, only the end that sends a packet gets an RST. So a client that is just waiting for the
+ * target's data is not reset, and hangs until its own timeout.
  */
 #ifndef WEIR_FLOW_LATE_REPLICA_H
 #define WEIR_FLOW_LATE_REPLICA_H
@@ -22,8 +23,9 @@
 #define MARKS_PER_CONNECTION 4 /* the slots of "failure_marks" that a connection may use */
 
 /*
- * Returns the element of the map "failure_marks" that records when this connection was first seen. Claims an element if
- * the connection has none. Returns NULL if all candidate elements were claimed by other connections in the last second.
+ * Returns a timestamp entry that says when this unknown connection was first seen, and creates the entry if necessary.
+ * The entries borrow space in the map "failure_marks", where the hash selects four possible slots. Returns NULL if
+ * other connections have taken all four slots within the last second.
  */
 static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
 {
@@ -42,7 +44,10 @@ static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, 
 	return free;
 }
 
-/* Whether any peer has ever connected to replicate its flows. Peers are numbered from 1, and a name is never erased. */
+/*
+ * Whether any peer has ever connected to replicate its flows. The first peer's name is stored at index 1 of the map
+ * "shadow_owners" and is never erased, so it is enough to check that element.
+ */
 static __always_inline bool has_had_peer(void)
 {
 	const struct shadow_owner *first = bpf_map_lookup_elem(&shadow_owners, &(__u32){ 1 });
@@ -51,11 +56,11 @@ static __always_inline bool has_had_peer(void)
 }
 
 /*
- * Call this for a packet of an unknown connection. If a peer may still replicate the flow, changes scratch->reason so
- * that the packet is dropped without an RST.
+ * Delays the RST for an unknown connection by one second, to give a peer time to replicate the flow. During that
+ * second, changes scratch->reason so that the packet is dropped silently.
  *
- * A flood of forged packets can leave no room to record when the wait began. The connection is then reset at once,
- * because its wait might otherwise never end.
+ * The delay needs a timestamp for each connection, and a flood of forged packets can use up the space for timestamps. A
+ * connection without a timestamp is reset at once, because its delay might otherwise never end.
  */
 __noinline int wait_for_replica(struct scratch *scratch)
 {

@@ -31,9 +31,12 @@ static __always_inline __u64 source_difference(const struct flow *one, const str
 }
 
 /*
- * Whether the record at position "way" matches the lookup key in "entry" and is in one of these states. The client's
- * address and port are always compared. DIRECTION_FORWARD also compares the VIP. DIRECTION_REPLY also compares the
- * target and the translated source.
+ * Whether the record bucket->flows[way] matches the lookup key in "entry". These fields are compared:
+ * - always: the client's address and port;
+ * - with DIRECTION_FORWARD: also the VIP;
+ * - with DIRECTION_REPLY: also the target and the translated source.
+ *
+ * In addition, the record's state must be in the bit mask "states".
  */
 static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry,
 				    enum direction direction, __u32 states)
@@ -132,7 +135,10 @@ static __always_inline int flow_find(struct flow_entry *entry, enum direction di
 	return entry->states & states ? flow_search(entry, direction, states) : NO_FLOW;
 }
 
-/* Whether the hash tags prove that the flow table has no flow from the client address and port in "entry". */
+/*
+ * A quick test that returns true only if the flow table has no flow from the client address and port in "entry". It
+ * compares only the 16-bit hashes ("tags") of the bucket's records, so false just means that there may be a flow.
+ */
 static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 {
 	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);

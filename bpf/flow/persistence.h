@@ -68,10 +68,10 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * Renew the stored entry without replacing it in two cases:
-		 * - It already points to this flow's server.
-		 * - An operator cleared it (family 0) after this flow began. The cleared entry must outlive the flow,
-		 *   or the flow would bind the client to its old server again.
+		 * In two cases, keep the stored entry and only extend its lifetime:
+		 * - The entry already points to this flow's server.
+		 * - An operator has cleared the entry (family is 0) since this flow began. If the cleared entry expired
+		 *   while the flow is alive, the next scan would bind the client to the old server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

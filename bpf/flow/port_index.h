@@ -28,7 +28,7 @@ union slot_word {
 	__u64 word;
 };
 
-/* Continues a range of ports at FIRST_PORT after 65535. Avoids a division, which costs about 12 ns. */
+/* Wraps a port number around: 65536 becomes FIRST_PORT, and so on. Avoids a division, which costs about 12 ns. */
 static __always_inline __u32 wrap_port(__u32 number)
 {
 	return number - (number >> 16) * PORTS;
@@ -171,11 +171,12 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 }
 
 /*
- * Searches the port index for this key, and returns a slot's position, or NO_SLOT. In order of preference, it picks:
+ * Returns the position of the index slot for the key's source port, or NO_SLOT. Several slots may contain this port
+ * number. In order of preference, the result is:
  *
- * - a slot that points to the key's flow, even if that flow has just ended;
- * - a reserved slot with the key's source port;
- * - a vacant slot that was last used for the key's source port.
+ * 1. the slot of the flow that matches the whole key, even if that flow has just ended;
+ * 2. a slot that a CPU has reserved for a flow that it is still creating;
+ * 3. a slot whose flow is gone. Such a slot is vacant, but it keeps the port number and its TIME-WAIT information.
  */
 __noinline int port_search(struct port_key *key)
 {
@@ -315,8 +316,12 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * A faster port_reserve() that compares only port numbers, not addresses. It handles two cases: no slot in the set has
- * this port, or exactly one slot has it and is vacant. In all other cases it returns NO_SLOT.
+ * Reserves a slot of the port index for a source port, and returns the slot's position. For speed, this function
+ * compares only port numbers, not addresses. So it can succeed only in two simple cases:
+ * - No slot in this hash bucket ("set") contains the port number.
+ * - Exactly one slot contains the port number, and only as a leftover from a flow that has ended.
+ *
+ * Returns NO_SLOT in all other cases; port_reserve() handles those.
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {

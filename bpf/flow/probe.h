@@ -28,10 +28,11 @@ static __always_inline void probe_inherited(struct flow *flow)
 }
 
 /*
- * Restarts the keepalive probes of a flow that was taken over from a peer. Call this on a FIN or an RST.
+ * Restarts the keepalive probes of a flow that this node took over from another node. Call this on a FIN or an RST.
  *
- * One endpoint may have sent its FIN before the takeover, so that only the peer saw it. Probes cannot detect a
- * half-closed connection. But once the other endpoint has closed too, new probes can show that the connection is gone.
+ * For example, the client sent its FIN before the takeover, so this node missed it. The first probes revealed nothing,
+ * because a half-closed connection still answers them. Now the target sends its FIN too. The connection is then gone,
+ * but this node has seen only one FIN, so it needs new probes to find that out.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {

@@ -103,8 +103,8 @@ static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 w
 }
 
 /*
- * Writes the caller's copy of a flow ("entry") to the table at position entry->id. Returns false unless that position
- * still holds the same flow, in one of these states.
+ * Writes the caller's copy of a flow ("entry") to the table at position entry->id. The record there must still be the
+ * same flow, and its state must be in the bit mask "states". Otherwise nothing is written, and the result is false.
  */
 __noinline bool record_store(struct flow_entry *entry, __u32 states)
 {
@@ -144,8 +144,10 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 }
 
 /*
- * Writes the caller's copy of a flow ("entry") back to the table, or frees the flow if the copy's state is FLOW_NONE.
- * Returns false if the table no longer has the flow in one of these states, or if an update finds a changed target.
+ * Writes the caller's copy of a flow ("entry") back to the table. If the copy's state is FLOW_NONE, frees the record
+ * instead. Returns false, and changes nothing, in these cases:
+ * - The record is gone, or its state is no longer in the bit mask "states".
+ * - Another CPU has given the flow a different target. (This does not prevent freeing the record.)
  */
 static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 {

@@ -10,7 +10,10 @@
 #include "flow/record.h"
 #include "select/listener.h"
 
-/* Whether the flow's listener has several ports. Such a listener keeps a packet's destination port by default. */
+/*
+ * Whether the flow's listener forwards to the same port that the client connected to, unless the target has a port of
+ * its own. Listeners with several ports work this way: for example, VIP:8001 goes to port 8001 of the target.
+ */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
 	const struct service *service =

@@ -4,18 +4,22 @@
  * packet opens begins in SYN_SENT, PICKED_UP, UDP_NEW or PER_DATAGRAM. A flow that a peer replicates begins in
  * SHADOWED. abi/flow.h describes each state.
  *
- * Terms used in the table:
- * - Confirmed: ESTABLISHED, CLOSING or SILENT. A SILENT flow has been idle for longer than its timeout.
- * - Half open: opened by a packet, but not confirmed. This includes PICKED_UP (first seen in mid-stream) and GUEST.
- * - Validated: the flow's packets meet the condition for confirming it, see mode/mode_lifecycle.h.
+ * A flow that a packet opens is "half open" at first, and can be evicted. It becomes "confirmed" once the connection
+ * looks real, for example when the TCP handshake completes; mode/mode_lifecycle.h has the exact conditions. The
+ * confirmed states are ESTABLISHED, CLOSING and SILENT. These states have less obvious names:
+ *
+ * - PICKED_UP: half open. Weir first saw the TCP connection mid-stream, without its SYN.
+ * - GUEST: half open. The flow would be confirmed, but the table is full.
+ * - SILENT: confirmed, but idle for longer than its timeout.
+ * - SHADOWED: a replica of a flow that a peer owns.
  * - REPLACED: the flow has ended, and the expiry timer will free its record.
  *
  *   from                     event                                                         to
  *   half open except GUEST   ON_SYN_ACK         the target accepts                         SYN_RECEIVED
  *   UDP_NEW                  ON_UDP_REPLY       the target answers                         UDP_ANSWERED
  *   PICKED_UP                ON_EARLY_FIN       the client closes before any reply         PICKED_UP_FIN
- *   half open, SHADOWED      ON_CONFIRM         it is validated                            ESTABLISHED
- *   half open                ON_TABLE_FULL      it is validated, but the table is full     GUEST
+ *   half open, SHADOWED      ON_CONFIRM         e.g. the TCP handshake completes           ESTABLISHED
+ *   half open                ON_TABLE_FULL      the same, but the table is full            GUEST
  *   GUEST                    ON_GUEST_FIN       the target closes                          GUEST_CLOSING
  *   half open, SHADOWED      ON_REMOVE          e.g. an RST, or a retry on a new target    NONE
  *   ESTABLISHED              ON_TARGET_RST      the target resets                          CLOSING
@@ -26,13 +30,16 @@
  *   ESTABLISHED              ON_IDLE            the timeout has passed                     SILENT
  *   SILENT                   ON_ACTIVE          a packet arrives                           ESTABLISHED
  *   confirmed                ON_END             it expires, is replaced or is deleted      REPLACED
- *   confirmed                ON_ADOPT_CLOSING   it closed on a peer or before an upgrade   CLOSING
- *   confirmed                ON_ADOPT_ENDED     it ended in the pre-upgrade table          REPLACED, not reported
- *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently           REPLACED, not reported
+ *   confirmed                ON_ADOPT_CLOSING   a peer or the old table reports a close    CLOSING
+ *   confirmed                ON_ADOPT_ENDED     the old table reports that it has ended    REPLACED, not reported
+ *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer now forwards the connection         REPLACED, not reported
  *   REPLACED                 ON_FORGET          a new flow has the same key                REPLACED, client erased
  *
+ * "The old table" is the flow table that is being copied during an upgrade. "Not reported" means that user space gets
+ * no close event. "Client erased" means that the record no longer matches any packet.
+ *
  * ON_FLAGS, ON_REOPENING_ENDED and ON_FIRST_PACKET change only flags. Half-open flows also end by timeout or eviction.
- * A flow in PER_DATAGRAM is never validated.
+ * A flow in PER_DATAGRAM is never confirmed.
  *
  * A client's FIN or RST may be forged. Weir cannot tell, because tracking sequence numbers would cost a write for each
  * packet. These rules keep a forged packet from moving a connection to another target:

@@ -32,8 +32,11 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns the slot that records when this client address last answered a SYN challenge. Sets *present to the value that
- * the slot would hold if the client answered now: hash(address) + time / PROOF_SECONDS.
+ * Returns the slot in which a client address is marked as verified. Sets *present to the mark for the current time,
+ * which is hash(address) + time / PROOF_SECONDS.
+ *
+ * To mark the address, the caller stores *present in the slot. To test it, the caller subtracts the slot from *present.
+ * The hashes cancel out if the address is the same, which leaves the mark's age in periods of PROOF_SECONDS.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

@@ -79,8 +79,9 @@ static __always_inline __u64 way_of(__u32 id)
 }
 
 /*
- * Returns the first of the two bucket positions that an IPv6 record fills, which is always even. "way" is a position or
- * a flow id. The result is clamped, so that the verifier accepts it as an index.
+ * An IPv6 record fills a pair of positions in its bucket: 0 and 1, 2 and 3, and so on. Given a position, returns the
+ * first position of its pair. The argument may also be a flow id, whose low bits are the position. The result is
+ * clamped, so that the verifier accepts it as an index.
  */
 static __always_inline __u64 pair_of(__u32 way)
 {
@@ -170,11 +171,11 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Finds the positions in a bucket whose 16-bit hash tag equals "tag", and returns them as a bit set. The position
- * directly after a real match may be in the set too, as a false positive.
+ * Returns a bit set of the positions in a bucket whose 16-bit hash tag equals "tag". The set can contain false
+ * positives: after a real match, the next position may be reported too.
  *
- * Four tags are compared at once, so the bits are not in order: position 4*i+j is bit 16*j+i. Use first_way() to decode
- * the set.
+ * Use first_way() to read the set, because its bits are not in order. The loop compares four tags at once, so positions
+ * 0-3 become bits 0, 16, 32 and 48, positions 4-7 become bits 1, 17, 33 and 49, and so on.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -188,7 +189,8 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 
 		ways = ways >> 1 | ((differences - each) & ~differences & each << 15);
 	}
-	return ways >> 8 & 0x007f007f00ff00ffULL; /* the last two of the 32 compared fields are not tags */
+	/* The loop has compared 8 * 4 values, but a bucket has only 30 tags. The mask removes the two extra results. */
+	return ways >> 8 & 0x007f007f00ff00ffULL;
 }
 
 /*

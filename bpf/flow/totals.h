@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Counts the packets and bytes of each flow, if SETTINGS_TOTALS is set. A packet is counted in the 64-bit field
- * flow.recent_totals. This is cheap, because forwarding loads that cache line anyway. Before the field can overflow,
- * its counts are moved to the hash map "totals". A flow's total is the sum of the field and the flow's map element.
+ * flow.recent_totals. This is cheap, because forwarding loads that cache line anyway. The field holds four counters:
  *
- * The field's low half is for the forward direction, and its high half is for replies. Each half has a 10-bit packet
- * count above a 22-bit byte count. All four counts are moved as soon as one of them is half full (its top bit is set).
- * That leaves room for 32 CPUs to add 64 KiB each while the move is pending.
+ * - bits 0-21: bytes from the client
+ * - bits 22-31: packets from the client
+ * - bits 32-53: bytes from the target
+ * - bits 54-63: packets from the target
+ *
+ * As soon as one counter is half full, all four are moved to the hash map "totals". So a flow's total is the sum of the
+ * field and the flow's map element.
+ *
+ * Other CPUs may keep counting until the move is done. A half-full byte counter still has room for 2 MiB, which is
+ * enough for 32 CPUs to add one 64 KiB packet each.
  */
 #ifndef WEIR_FLOW_TOTALS_H
 #define WEIR_FLOW_TOTALS_H

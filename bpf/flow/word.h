@@ -65,11 +65,13 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 }
 
 /*
- * Whether a flow record still belongs to the same client after a lock-free read, like a seqlock's retry check. "word"
- * is the record's first 8 bytes from the start of that read. This function reloads them and compares the client.
+ * Checks that a flow record was not reused for another client while the caller read it without a lock. "word" is the
+ * record's first 8 bytes, which the caller loaded before the other fields. This function loads those bytes again, and
+ * returns whether the client's address and port are still the same.
  *
- * "digest" must be computed from every field that the caller has read. It acts as a read barrier: the address of the
- * reload depends on it, so even a weakly ordered CPU (arm64) must read those fields first.
+ * The second load must come after the caller's reads, but a CPU such as arm64 may reorder loads. So the caller passes
+ * "digest", any value computed from all the fields that it has read. The address of the second load is made to depend
+ * on that value, which forces the CPU to read the fields first.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

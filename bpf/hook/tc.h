@@ -110,8 +110,9 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Subtract the old IP header from skb->csum (the sum over the whole packet) by overwriting it with zeros.
-	 * Skip this for an IPv4 header that had no options, because it already sums to zero.
+	 * skb->csum is a sum over the whole packet, and must no longer include the old IP header. Overwriting the
+	 * header with zeros achieves that, because BPF_F_RECOMPUTE_CSUM updates the sum. An intact IPv4 header already
+	 * sums to zero. So IPv4 needs this step only if the header has just lost its options.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :

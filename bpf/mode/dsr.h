@@ -4,13 +4,14 @@
  * addressed to its MAC or through a tunnel, and replies to the client directly. So a connection's state is derived from
  * the client's packets alone:
  *
- * - The ACK that follows the SYN confirms the flow, which is then no longer half open. If no SYN was seen, the flow is
- *   confirmed as in UDP: by any packet that arrives at least a second after the flow's first packet.
+ * - The flow becomes established with the ACK that follows the SYN. If Weir saw no SYN, the flow becomes established
+ *   with the first packet that arrives after the flow is one second old.
  * - The client's FIN closes the flow. The flow's record stays, because the target may still be sending.
  * - The client's RST is handled as in nat.h.
  *
- * This host never sees the SYN-ACK, so it cannot verify the client's address. DSR flows and UDP flows therefore share
- * one quota in the flow table. The quota does not apply if all proxies use DSR; see flow/capacity.h.
+ * This host never sees the SYN-ACK, so it cannot check the client's ACK. An attacker can thus create DSR flows from
+ * forged addresses, just like UDP flows. For that reason, DSR and UDP flows together may fill only part of the flow
+ * table, unless all proxies use DSR; see flow/capacity.h.
  *
  * A packet whose flow is not in the table is still forwarded. Every node selects the same target for it, by a hash.
  */
@@ -45,8 +46,11 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * The lookup for replies must not find DSR flows. Otherwise two flows that differ only in their VIP would
-	 * conflict. So give the flow a NAT source address with port 0, which matches no real reply.
+	 * Weir treats two flows as conflicting if the same reply would match both. That happens if one client port
+	 * reaches the same target through two VIPs. DSR must allow this, because its replies never come here.
+	 *
+	 * So make the flow look as if it used source NAT, with the VIP as its source address and with source_port still
+	 * 0. No real reply goes to port 0, so no reply matches the flow.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

@@ -59,10 +59,10 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	 * A target on this host normally needs no source NAT, because its replies pass through the data path anyway.
 	 * Source NAT would even do harm: the kernel drops incoming packets that have a local source address.
 	 *
-	 * The exception is a client with the target's own address, such as a Kubernetes node that calls its own API
-	 * server. After a failover, this client's packets travel to the VIP's new host and back. The kernel would drop
-	 * them if they still had the client's address as their source, so source NAT must replace it. A loopback client
-	 * is not affected, because its packets never leave this host.
+	 * The exception is a client that has the same address as the target. For example, a Kubernetes node calls its
+	 * own API server through the VIP. If the VIP later moves to a peer, the client's packets go to that peer and
+	 * come back to this host. Without source NAT, they would arrive with a local source address and be dropped. A
+	 * client with a loopback address is safe, because its packets never leave this host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -70,8 +70,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Chooses the NAT source address for IPv4/IPv6 translation: the listener's first VIP in the target's address family.
- * Returns the VIP's index in the map "sources", or SOURCE_NONE if the VIP is outside the target's subnet.
+ * Tries to use a VIP as the NAT source address for translation between IPv4 and IPv6. For an IPv6 target, the candidate
+ * is the listener's first IPv6 VIP, and likewise for IPv4. Returns the VIP's index in the map "sources". Returns
+ * SOURCE_NONE if there is no such VIP, or if it is outside the target's subnet.
  */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
@@ -149,8 +150,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * If the flow uses its VIP as the NAT source address, the reply's destination is that VIP. For any other flow,
-	 * the lookup ignores the VIP in the key.
+	 * The lookup needs the VIP only if the flow uses the VIP as its NAT source address. In that case the reply is
+	 * addressed to the VIP, so take the VIP from the reply's destination.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -210,10 +211,11 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet could end up in another client's old connection at the target. NAT source ports are reused,
- * so the target may still have an old connection on this flow's port. Only the target's SYN-ACK rules that out.
+ * Whether a client has sent a packet too early, so that the target could take it for part of another connection. NAT
+ * source ports are reused, so the target may still have the connection of the port's previous user. A SYN-ACK from the
+ * target proves that this old connection is gone. Until then, only a SYN or an RST is safe to forward.
  *
- * Replies have the same problem, which is_direct_reply() handles.
+ * In the other direction, is_direct_reply() recognizes the packets that the target sends on such an old connection.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

@@ -206,9 +206,9 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether a client's packet on an established flow must be replaced with a probe. If the target has closed its socket,
- * the packet could open a new connection without a PROXY header. The probe, an empty SYN-ACK, tests whether the socket
- * still exists. See mode/proxy_guard.h.
+ * Whether a client's packet on an established PROXY protocol flow is unsafe to forward. If the target has closed its
+ * socket, SYN cookies let the packet open a new connection, in which the client could forge the PROXY header. So the
+ * caller sends a probe instead of the packet, to test whether the socket still exists. See mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -216,8 +216,9 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Like mode_confirmed_needs_probe(), but for a flow that is half open or was replicated from a peer. The flow is in
- * scratch->entry.
+ * Whether a client's packet is unsafe to forward, because it could open a new connection without a PROXY header. The
+ * caller then sends a probe instead, to test whether the target still has its socket; see mode/proxy_guard.h. The flow
+ * is in scratch->entry, and is either half open or a replica of a peer's flow.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {

@@ -76,9 +76,11 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a value that depends on every flow field that mode_rewrite() has read. These reads take no lock, so
- * flow_is_unchanged() must check afterwards that the flow was not replaced by another. Passing the returned value to
- * that function keeps the CPU from running the check before the reads.
+ * Returns a sum of all the flow fields that mode_rewrite() has read. The sum means nothing, and only serves as a read
+ * barrier.
+ *
+ * The fields are read without a lock, so flow_is_unchanged() must check afterwards that the record was not reused. That
+ * function takes the sum as an input, so the CPU cannot run the check until it has read all the fields.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {

@@ -1,30 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Prevents forged PROXY headers. Weir sends only one PROXY header for each flow. If a client could open a second
- * connection to the target through the same flow, the target would accept the client's first bytes as the PROXY header.
+ * Prevents forged PROXY headers.
  *
- * SYN cookies make such a second connection possible. Once the target has closed its socket, the client can resend the
- * ACK of the first handshake. Linux accepts the cookie in that ACK for two minutes, and opens a new connection.
+ * The attack: Weir sends only one PROXY header for each flow. If a client can open a second connection to the target
+ * through the same flow, the target accepts the client's first bytes as the PROXY header. SYN cookies make this
+ * possible:
+ *
+ * 1. The client connects, and the target answers with a SYN cookie.
+ * 2. The connection ends, and the target closes its socket.
+ * 3. The client resends the ACK of the handshake. Linux accepts the cookie in that ACK for two minutes, and opens a new
+ *    connection.
+ *
  * Checking sequence numbers would not help, because the client can shift them without invalidating the cookie.
  *
- * So Weir blocks a client's packets whenever the target's socket may be gone:
+ * The defense: Weir blocks a client's packets, except RSTs, whenever the target's socket may be gone. That is the case:
  *
  * - After an RST. Blocking ends if the target still sends packets a second or more after the RST.
- * - After the target's FIN, if the client sent its FIN first (LAST-ACK). Packets without data still pass.
- * - From a minute after the target's FIN (the FIN-WAIT-2 timeout) until the cookie expires. FINs without data still
- *   pass.
- * - After this node takes over a flow from a peer, until the target has had time to answer a guard probe.
+ * - After the client's FIN and then the target's FIN, because the target skips TIME-WAIT. Packets without data pass.
+ * - From a minute after the target's FIN (the FIN-WAIT-2 timeout) until the cookie expires. FINs without data pass.
+ * - Briefly after this node takes a flow over from a peer, because the peer may not have reported a close.
  *
- * Each blocked packet is replaced with a guard probe, which is an empty SYN-ACK (proxy/segment.h). If the target still
- * has the socket, it answers with an ACK, and the connection continues. Otherwise it answers with an RST, which tells
- * the client that the connection is closed. Guard probes are unrelated to the probes for idle flows in flow/probe.h.
+ * In place of each blocked packet, Weir sends the target a "guard probe": an empty SYN-ACK (proxy/segment.h). If the
+ * target still has the socket, it answers with an ACK, and the connection continues. Otherwise it answers with an RST,
+ * which tells the client that the connection is closed. (The keepalive probes in flow/probe.h are unrelated.)
  *
- * A client's RST is never blocked. Some gaps remain. The target may abort the connection while a forwarded packet is
- * still on its way.
+ * The defense can fail in these cases, unless SYN cookies are turned off on the target:
  *
- * The guard also cannot stop a packet whose last IP fragment is delayed. It assumes that the target's
- * net.ipv4.tcp_fin_timeout is at least 60 s, and that both directions pass through one node. Turning SYN cookies off on
- * the target closes all of these gaps.
+ * - The target aborts the connection while a forwarded packet is still on its way.
+ * - The last IP fragment of a forwarded packet is delayed.
+ * - The target's net.ipv4.tcp_fin_timeout is below 60 s.
+ * - The two directions of the connection pass through different nodes.
  */
 #ifndef WEIR_MODE_PROXY_GUARD_H
 #define WEIR_MODE_PROXY_GUARD_H
@@ -41,9 +46,15 @@
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
-/* The bits of the field flow.answered, for a flow that has a PROXY header and has completed its handshake. */
-#define GUARD_FIN_AGE 0x7f /* 1 + the flow's age in seconds when the target sent its FIN; 0 if unknown */
-#define GUARD_FIN_TRUSTED 0x80 /* FLOW_CLOSED_BY_TARGET can be relied on; see guard_note_client_fin() */
+/*
+ * After the handshake, a flow with a PROXY header uses the field flow.answered for two values:
+ *
+ * - GUARD_FIN_AGE says when the target sent its FIN, as the flow's age in seconds at that moment. The stored value is
+ *   the age plus 1, so that 0 can mean "unknown".
+ * - GUARD_FIN_TRUSTED is set if the data path expects to notice when the target acknowledges the client's FIN.
+ */
+#define GUARD_FIN_AGE 0x7f
+#define GUARD_FIN_TRUSTED 0x80
 
 static __always_inline __u32 age_seconds(const struct flow *flow, const struct settings *settings)
 {
@@ -54,18 +65,18 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * In FLOW_GUEST_CLOSING, the target has sent a FIN. The flow is still stored as half open because the table was
-	 * full, so the flow has no GUARD_* bits.
+	 * FLOW_GUEST_CLOSING means that the target has sent a FIN on a connection for which the table had no room. Such
+	 * a flow does not record when the FIN was sent, so measure the time from the start of the flow instead.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * After both FINs, the target's socket may be gone in three cases:
-	 * - FLOW_CLOSED_BY_TARGET is set: the target has acknowledged the client's FIN.
-	 * - GUARD_FIN_TRUSTED is clear: the data path may have missed that acknowledgment.
-	 * - FLOW_REOPENING is set: the client has sent a new SYN from the same port, which ends TIME-WAIT.
+	 * Both ends have sent a FIN. The target's socket may be gone in three cases:
+	 * - The target has acknowledged the client's FIN, which completes the close (FLOW_CLOSED_BY_TARGET).
+	 * - The target may have done so without the data path noticing (GUARD_FIN_TRUSTED is not set).
+	 * - The client has sent a new SYN from the same port, which ends the target's TIME-WAIT (FLOW_REOPENING).
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -93,11 +104,8 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Updates GUARD_FIN_TRUSTED for a client's FIN. Call this function before the FIN is applied to the flow.
- *
- * The bit means that the data path will notice when the target acknowledges this FIN and closes its socket.
- * - The client's first FIN sets the bit if its sequence number is known, or if the target has already sent a FIN.
- * - A repeated FIN clears the bit if its sequence number differs or is unknown. SYN-proxied flows keep the bit.
+ * Records whether the data path will recognize the target's ACK of a client's FIN (GUARD_FIN_TRUSTED). To recognize
+ * that ACK, it must know the FIN's sequence number. Call this function before the FIN is applied to the flow.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -105,10 +113,12 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 	const bool is_known = tcp && !is_spliced(flow) && !(packet->flags & PACKET_FIRST_FRAGMENT);
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
+		/* This is the first FIN. If the target has closed first, the sequence number is not needed. */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
 	} else if (!is_spliced(flow) && (!is_known || bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1 !=
 							      flow->fin_acknowledgment)) {
+		/* A repeated FIN has another or unknown sequence number, so it is unclear which ACK to expect. */
 		flow->answered &= ~GUARD_FIN_TRUSTED;
 	}
 }
@@ -128,9 +138,10 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether to keep blocking the client's packets on a flow that was replicated from a peer. The peer may have died
- * before it could report that the connection had closed. So this node first probes whether the target still has the
- * connection, and blocks the packets briefly while it waits for the answer. The first call starts the wait.
+ * Whether to keep blocking the client's packets on a flow that this node is taking over from a peer. The connection may
+ * have closed just before the peer died, without this node being told. A forwarded packet could then open a new
+ * connection without a PROXY header. So this node probes the target first, and blocks the packets briefly while it
+ * waits for the answer. The first call starts the wait.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -141,8 +152,8 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent by making flow->answered nonzero. Use the lowest value, because may_be_closed() also
-	 * reads this field as an age (GUARD_FIN_AGE), and would start blocking later for a higher age.
+	 * Any nonzero value marks the probe as sent. But may_be_closed() also reads this field as the time of the
+	 * target's FIN (GUARD_FIN_AGE). That time is unknown here, so store 1, the earliest and therefore safest time.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -151,12 +162,12 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 }
 
 /*
- * Whether a client's packet must be blocked because it could open a new connection at the target. This function handles
- * two kinds of flow in scratch->entry:
+ * Whether a client's packet must be blocked because it could open a new connection at the target. That connection would
+ * get no PROXY header from Weir, so the client could forge one. The flow in scratch->entry is one of these:
  * - FLOW_SHADOWED: a replica of a peer's flow.
  * - FLOW_GUEST: an established flow that is still stored as half open, because the table was full.
  *
- * For FLOW_GUEST, it also records the client's FIN or RST, which no other code does.
+ * For FLOW_GUEST, this function also records the client's FIN or RST, which no other code does.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

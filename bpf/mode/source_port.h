@@ -44,12 +44,15 @@
 enum port_cost {
 	PORT_FRESH,
 	PORT_CLOSED, /* the port is taken from a closed connection whose flow has not expired yet */
-	/* The target has the port in TIME-WAIT. The SYN's TCP timestamp is removed, so that the target accepts it. */
+	/*
+	 * The target has the port in TIME-WAIT, and would reject a SYN whose TCP timestamp is too old. So the new
+	 * connection must do without timestamps.
+	 */
 	PORT_TIME_WAIT,
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
 	PORT_SILENT, /* the port is taken from a connection that has timed out or that the client has reset */
-	PORT_HALF_OPEN, /* the port is taken from an unfinished handshake, whose SYN may have been forged */
+	PORT_HALF_OPEN, /* an unfinished handshake, whose SYN may have been forged, loses the port */
 	PORT_BUSY,
 };
 
@@ -77,10 +80,10 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 
 /*
  * Returns the cost of reusing a source port that the target may still hold in TIME-WAIT. The target accepts the new SYN
- * only if its sequence number is above the last one of the old connection.
+ * only if "sequence", the SYN's sequence number, is above the closed connection's last sequence number.
  *
- * "slot" has only the high bits of the old number, and the old client may have sent more data after they were stored.
- * As a safety margin, the high bits of "sequence" must be ahead by at least 2.
+ * Only the top 5 bits of the two numbers can be compared, because "slot" stores no more. The stored bits may also be
+ * too low, if the closed connection sent more data later. So the SYN must be ahead by at least 2 in these bits.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -118,11 +121,11 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether the target's replies to the flow's source NAT port would be mistaken for client packets to a listener. Call
- * this only for a port that some listener uses.
+ * Whether to avoid a source NAT port because a listener has the same port number. The target's replies to that port
+ * could be mistaken for client packets. Call this only for a port that some listener uses.
  *
- * Normally the result is true, whatever the listener's address. But a listener with a port range could rule out most
- * source ports that way. So if the port may be in a range, the listener must also be on the flow's source NAT address.
+ * Such a port is normally avoided on all addresses. But a listener's port range could cover most source ports. So a
+ * port that may be in a range is avoided only if the listener's VIP is also the flow's source NAT address.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -209,12 +212,13 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Chooses between the cheapest port and the port of the oldest half-open flow. The cheapest port is chosen if its cost
- * is at most PORT_TIME_WAIT. Otherwise the half-open flow loses its port in any of these cases:
+ * Picks one of two candidates from the port search: the least harmful port ("cheapest", see enum port_cost), or the
+ * port of the longest-idle half-open flow ("oldest"). "cheapest" wins if it harms no connection, that is, up to
+ * PORT_TIME_WAIT. Otherwise the half-open flow loses its port in any of these cases:
  *
  * - There is a SYN flood, so the flow is probably forged. This lets real but idle connections keep their ports.
  * - The flow has been idle for more than HANDSHAKE_SECONDS.
- * - No cheaper port was found.
+ * - "cheapest" belongs to a half-open flow too.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -228,11 +232,10 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a source port by ending the flow that holds it, unless the cost of doing so exceeds "most".
+ * Frees a source port by ending the flow that holds it. "most" is the greatest harm (enum port_cost) that this may do.
  *
- * "id" is NO_FLOW if a new connection needs the port. Otherwise "id" is a flow from a peer or from before an upgrade
- * (see port_adopt()). Such a flow cannot switch to another port, so it evicts any other holder that is not established,
- * whatever the cost.
+ * "id" is the flow that needs the port, or NO_FLOW for a new connection. An existing flow comes from a peer or from
+ * before an upgrade, and cannot switch to another port. So for such a flow, "most" protects only established holders.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -249,9 +252,9 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's source NAT address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peer
- * nodes do. flow.source could also refer to this address by an index into the map "sources". But lookups compare the
- * value of flow.source, not the address, so they would treat the two forms as different.
+ * Whether the flow's source NAT address equals its VIP. flow.source can encode this address in two ways: as SOURCE_VIP,
+ * or as an index in the map "sources". Lookups compare the encoded value, so all code must use the same encoding. If
+ * the result is true, the caller must therefore store SOURCE_VIP, as peer nodes do.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -273,9 +276,9 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a value that means "this flow's target is under a SYN flood in the current jiffy". port_choose() stores it
- * when it detects a flood. While the stored value matches, port_choose() skips the search for clients that have not
- * proved their address, and returns NEEDS_PROOF.
+ * Combines the current jiffy and the flow's target into one number. port_choose() stores this number when it detects a
+ * SYN flood. If a later SYN yields the same number, it goes to the flooded target within the same jiffy. port_choose()
+ * can then skip the port search for an unverified client, and return NEEDS_PROOF at once.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

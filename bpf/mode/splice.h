@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Translates spliced flows (MODE_SPLICED). In a spliced flow, Weir acts as a SYN proxy: it answers the client's
- * handshake itself, and connects to a target later; see sni/bind.h. So the two ends disagree about the target's
- * sequence numbers and about the window scales. The flow record stores the differences:
+ * handshake itself, and connects to a target later; see sni/bind.h. Weir's SYN-ACK has its own sequence number and
+ * window scale (SPLICE_SCALE), and the target later chooses different ones. So each packet must be converted, using two
+ * fields of the flow record:
  *
- * - sequence_offset is the target's sequence number as the client sees it, minus the target's real sequence number.
- * - The low four bits of "scales" are the target's window scale plus 1. The client was offered SPLICE_SCALE instead.
- * - The high four bits of "scales" are normally 0. If the target does no window scaling, they are the client's scale.
+ * - sequence_offset: Weir's initial sequence number minus the target's.
+ * - scales, low four bits: the target's window scale plus 1. Used to convert the target's windows for the client.
+ * - scales, high four bits: the client's window scale if the target does not support scaling, and otherwise 0. Used to
+ *   convert the client's windows for such a target.
  *
  * Peers and later versions read these fields, so their meaning must not change.
  */
@@ -55,8 +57,8 @@ static __always_inline bool is_binding(const struct flow *flow)
 }
 
 /*
- * Whether the normal packet path must ignore a packet, because it is part of a spliced flow's handshake. Only the SYN
- * proxy (the program weir_hello) may handle that handshake.
+ * Whether balance() must ignore a packet because it belongs to a handshake of Weir's SYN proxy. The SYN proxy (the
+ * program weir_hello) performs separate handshakes with the client and the target, and only it may handle them.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)

@@ -66,8 +66,9 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * The two tables hold different connections from the same client port. Keep the newer one. If the ages
-		 * are equal, the old table's connection wins only if it is still established.
+		 * The flow being copied ("order") and the flow that is already in the new table are different
+		 * connections from the same client port. Keep the newer one. If their ages are equal, the copied flow
+		 * wins only if it is still established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -112,8 +113,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * UDP flows reuse "acknowledgment" as target_checked: the time when the target was last checked.
-	 * Do not copy that time from the old table, because some older Weir versions did not set it.
+	 * For UDP, this field is a union member with another meaning: the time when the flow's target was last checked
+	 * (target_checked). Some older Weir versions did not set that time, so do not copy it during an upgrade.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -77,12 +77,14 @@ static __always_inline bool has_random_translation(const struct flow *flow)
  * from the same client port. So the report is ignored if its connection is older than the flow by more than a margin.
  * The margin is normally 0.5 s, and allows for delays in replication.
  *
- * Two kinds of flow get the larger margin MAX_REPORT_DELAY_SECONDS. Keepalive probes may fail to detect that these
- * flows have closed, so this node depends on the peer's report:
- * - A DSR flow taken over from a peer. Its probes reach only the client. Applying the wrong report is harmless, because
- *   a closed DSR flow still forwards packets.
- * - A flow with a random source port or sequence offset. In full NAT with BGP, the target's answers to probes go to the
- *   peer. Applying the wrong report is unlikely, because the report must contain the same random value.
+ * The margin is MAX_REPORT_DELAY_SECONDS for two kinds of flow. Ignoring a valid report could leave these flows open,
+ * because keepalive probes may not detect their close. Accepting a wrong report is the smaller risk.
+ *
+ * 1. A direct server return flow that was taken over from a peer. Weir can probe only its client. A wrong report does
+ *    no harm, because such a flow still forwards packets after it is closed.
+ * 2. A flow with a random NAT source port or sequence offset. In full NAT with BGP, the target's answer to a probe goes
+ *    to the peer, so this node misses it. A wrong report is unlikely, because an earlier connection would need to have
+ *    had the same random value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

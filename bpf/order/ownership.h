@@ -24,8 +24,9 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether the local flow and the peer's flow may have started at the same time. A delayed report makes the peer's flow
- * appear younger, so the local flow may be older by up to MAX_REPORT_DELAY_SECONDS.
+ * Whether the local flow and the flow in a peer's report may have started at the same time. A report can arrive late,
+ * so the age in the report can be too low. This function therefore adds MAX_REPORT_DELAY_SECONDS to the reported age,
+ * and returns true unless the local flow is still older.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -34,12 +35,16 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 }
 
 /*
- * Whether this node has seen the client close a direct server return (DSR) connection that a peer still reports as
- * open. This happens if the peer took over the connection before it learned of the FIN. This node must keep its flow
- * until it has told the peer of the close.
+ * Whether a peer has missed the close of a direct server return connection. This happens as follows:
  *
- * The other modes normally detect a missed close by sending a keepalive probe to the target. This can fail in full NAT;
- * see is_peer_current() and is_closing_here().
+ * 1. The client's FIN or RST passes through this node.
+ * 2. The peer takes the connection over before this node has told it about the close.
+ * 3. The peer reports the connection as open.
+ *
+ * This node must then keep its flow until it has told the peer about the close.
+ *
+ * In the other modes, the peer normally notices the close by itself, by sending a keepalive probe to the target. This
+ * can fail in full NAT; see is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -49,9 +54,11 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a full NAT connection is closing on this node while a peer still reports it as open. In that case the local
- * flow must stay until the peer has learned of the close. The caller must not store a replica of the peer's flow: the
- * replica needs the same NAT source port, and would evict the local flow.
+ * Whether a peer reports a full NAT connection as open, although this node has seen it close. This node must then keep
+ * its flow until the peer has learned of the close.
+ *
+ * So if the result is true, the caller must not store the peer's report as a replica. The replica would need the same
+ * NAT source port as the local flow, and would evict the local flow to get it.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -67,17 +74,18 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
 }
 
 /*
- * Decides whether the local flow or a peer's flow wins when both have the same addresses and ports. Returns ORDER_KEPT
- * if the local flow wins. The first rule that applies decides:
+ * Decides who owns a connection if both this node and a peer have a flow with the same addresses and ports. Returns
+ * ORDER_KEPT if this node wins. The first rule that applies decides:
  *
- * 1. If the local flow is closing, it wins only if is_closing_here() is true. If it loses, it is left to expire.
- * 2. If the two flows are different connections, the newer connection wins.
- * 3. If peer_missed_close() is true, the local flow wins.
- * 4. If the local flow saw a packet in the last two seconds, it wins. (flow.seen cannot order such recent packets.)
- * 5. The flow that saw the latest packet wins.
+ * 1. If the local flow is closing, the peer wins, and the local flow is left to expire. But in full NAT, this node wins
+ *    until the peer has learned of the close; see is_closing_here().
+ * 2. If the two flows are different connections, the node with the newer connection wins.
+ * 3. In direct server return, this node wins if only it has seen the client close; see peer_missed_close().
+ * 4. This node wins if it saw a packet in the last two seconds. Timestamps are too coarse to compare such packets.
+ * 5. The node that saw the latest packet wins.
  *
- * If give_up is set, a local flow that loses by rule 2 or 5 is ended. No event is written, because the connection
- * continues on the peer.
+ * If give_up is true and the peer wins by rule 2 or 5, this function also ends the local flow. User space gets no close
+ * event for it, because the connection continues on the peer.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
@@ -105,9 +113,10 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer's report is about a connection that has already ended. Weir assumes so if a different peer owns a
- * newer connection from the same client address and port. The reporting peer may have missed the end during a network
- * partition, or may have taken the ended flow over from a dead node.
+ * Whether a peer's report is about a connection that has already ended. Suppose that peer A reports a connection, but
+ * this node has a replica ("shadow") of a newer connection from the same client address and port, owned by peer B. The
+ * client has then reused its port, so A's connection must be over. A may have missed the end, for example during a
+ * network partition, or because it took the flow over from a dead node.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {

@@ -50,8 +50,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!settings || !queue || !queue->interface)
 		return false;
 	/*
-	 * Reset the count of waiting packets if none has come back from the veth pair for a second. They have all been
-	 * lost, for example because the veth pair was set down.
+	 * Waiting packets loop through a veth pair, and update queue->seen on each round. If that has not happened for
+	 * a second, they have all been lost, for example because the veth pair was set down. So reset the count.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
@@ -61,7 +61,10 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	 */
 	if (!queue->fragments)
 		queue->seen = now;
-	/* Compare as signed, because the count goes negative if a packet returns after the count was reset. */
+	/*
+	 * Compare as signed, because the count can be negative. A packet that was presumed lost above may still leave
+	 * the queue later, and decrement the count.
+	 */
 	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= max_waiting) {
 		__sync_fetch_and_add(&queue->fragments, -1);
 		return false;

@@ -61,8 +61,9 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Set the More Fragments flag, because our XDP program leaves all fragments to TC. Otherwise generic XDP would
-	 * treat the re-injected packet as new, since XDP cannot read the mark in skb->cb.
+	 * The caller will send this packet back to ingress, where TC must split it. But generic XDP runs first, and
+	 * cannot read skb->cb, so it would treat the packet as a new one. Our XDP program passes all fragments on to
+	 * TC. So set the More Fragments flag, to make the packet look like a fragment.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
@@ -97,8 +98,8 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 		if (!is_fragment(packet) && !complete_checksum(context, packet, crosses))
 			return drop(REASON_REWRITE_FAILED);
 		/*
-		 * A packet that will be translated to IPv6 needs room for a fragment header. For a packet that is
-		 * already a fragment, mtu_before_translation() has left that room.
+		 * Fragments that are translated to IPv6 get an extra fragment header, so subtract its size from the
+		 * MTU. If the packet is already a fragment, mtu_before_translation() has done that subtraction.
 		 */
 		if (!mark_for_split(context, packet,
 				    mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))
@@ -123,7 +124,8 @@ static __always_inline bool fragment_header_write(struct iphdr *ip, __be16 origi
 }
 
 /*
- * Re-injects a clone of the packet to produce the later fragments, and then trims the packet to the current fragment.
+ * Turns the packet into its next fragment. If more fragments must follow, first sends a clone of the whole packet to
+ * ingress, where this function runs again on the clone. cb[SPLIT_DONE] tells that run where its fragment starts.
  * Returns false if the packet must be dropped.
  */
 __noinline bool cut_next_fragment(hook_context *context)

@@ -271,12 +271,14 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 /*
  * A next hop as an array of words, for hashing.
  *
- * Most clients are reached through a few routers, so their flows share a cache of next hops. The cache is indexed by a
- * keyed 64-bit hash of the hop, and a flow record stores only this hash.
+ * Most clients are reached through a few routers, so their flows share a cache of next hops. A flow record stores only
+ * a keyed 64-bit hash of its hop, and this hash selects the cache entry.
  *
- * A reader needs no lock: it copies the cached hop, and checks the copy against the hash. A replaced or half-written
- * hop fails the check, which counts as a cache miss. A flow record that was reused for another client fails it too,
- * because the record stores the hash XORed with the client's address and port.
+ * Reading the cache needs no lock. The reader copies the entry, hashes the copy, and compares the result with the
+ * flow's hash. If the entry was replaced or is half written, the hashes differ, which counts as a cache miss.
+ *
+ * The flow record itself may also be reused for another client during the read. To detect that, the record stores the
+ * hash XORed with the client's address and port. A reader that expects the old client then decodes a wrong hash.
  */
 union hop_words {
 	struct hop hop;

@@ -224,11 +224,12 @@ struct answer_tag {
 };
 
 /*
- * Pops the outermost VLAN tag if the frame's data still contains a tag. The BPF helpers that resize a packet require
- * the IP header to follow the Ethernet header directly.
+ * Removes one VLAN tag from the frame's data, if there is one. This is needed because the BPF helpers that resize a
+ * packet require the IP header to follow the Ethernet header directly.
  *
- * At TC, the outermost tag is in the socket buffer's metadata, and inner tags are in the frame's data. Each pop removes
- * the tag in the metadata, and moves the next tag from the frame's data to the metadata.
+ * At TC, the outermost tag is in the socket buffer's metadata, and only inner tags are in the frame's data.
+ * bpf_skb_vlan_pop() discards the outermost tag, and moves the next tag from the data to the metadata. The discarded
+ * tag is saved in *popped, so that the caller can restore it.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -243,9 +244,11 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes the packet so that "length" bytes follow the Ethernet header. Also cancels any pending checksum offload,
- * which the kernel does only when the old headers are removed. So this function first makes the packet HEADERS_MAX
- * bytes too long, and then removes that many bytes right after the Ethernet header.
+ * Resizes the packet so that "length" bytes follow the Ethernet header, and cancels any pending checksum offload.
+ *
+ * The kernel cancels the offload only when the old headers are removed from the packet. So this function first makes
+ * the packet HEADERS_MAX bytes too long. It then cuts HEADERS_MAX bytes from the front, right after the Ethernet
+ * header, which removes the old headers.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -296,8 +299,11 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Resets the receiver of a TCP segment after the segment's flow was deleted, for example by an operator. Sets the RST
- * flag in the segment, and injects a copy at ingress. The data path forwards that copy (see track_deleted()).
+ * Sends an RST to the endpoint that this TCP segment was going to. This is used after Weir has deleted the segment's
+ * flow, for example at an operator's request. (The caller resets the segment's sender.)
+ *
+ * The segment already has valid sequence numbers, so this function only turns it into an RST. It then injects a copy at
+ * ingress, so that the data path translates and forwards the copy as usual; see track_deleted().
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -317,10 +323,10 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 
 /*
  * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. An IPv6 client gets the
- * minimum IPv6 MTU instead in two cases:
+ * minimum IPv6 MTU (1280) instead in two cases:
  *
- * - The client is on this host. Its packets go to a local address, and can be up to 64 kB long. Linux ignores the error
- *   unless the reported MTU is below the MTU of the interface that has this address.
+ * - The client is on this host. Linux then ignores the error unless the reported MTU is below the MTU of the interface
+ *   that has the VIP, and keeps sending packets of up to 64 kB. Reporting the minimum is the safest way to be below it.
  * - The next hop's MTU is below the IPv6 minimum. This is possible if the packets are translated to IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)

@@ -3,21 +3,21 @@
  * Sends a flow's PROXY header to the target until the target acknowledges it; see mode/proxy_protocol.h. This step of
  * balance() runs only at TC, because it may have to clone a packet, which XDP cannot do.
  *
- * The client's first packet after the SYN-ACK, usually an empty ACK, is replaced with the header. So a target that
- * sends first, such as an SMTP server, gets the header without waiting for the client's data.
+ * Sending: the client's first packet after the SYN-ACK, usually an empty ACK, is replaced with the header. So a target
+ * that sends first, such as an SMTP server, gets the header without waiting for the client's data.
  *
- * The header needs no retransmission timer. If the header is lost, the target retransmits its SYN-ACK, or the client
+ * Retransmission: the header needs no timer. If it is lost, the target retransmits its SYN-ACK, or the client
  * retransmits its data. Either way the client sends another packet, which is again replaced with the header.
  *
- * A busy target may drop the header. If that target uses SYN cookies and then receives a later segment, it resets the
- * connection. So the client's data is queued until the header is acknowledged (see output/fragment_queue.h). Dropping
- * the data would cost the client a retransmission timeout. The client's first segment need not wait if it fits into one
- * packet together with a copy of the header.
+ * Client data: the data must not reach the target without the header. A busy target may drop the header, and if it uses
+ * SYN cookies, it would answer the data with an RST. So the client's first segment is sent in one packet with a copy of
+ * the header, if both fit. All other data is queued until the header is acknowledged (see output/fragment_queue.h).
+ * Dropping the data instead would cost the client a retransmission timeout.
  *
- * The target trusts the header, so a client must never be able to send its own bytes in the header's place. Therefore
- * only RSTs and empty SYNs are forwarded before the header. For the same reason, a listener with the PROXY protocol
- * never starts tracking a connection mid-stream. mode/proxy_guard.h protects the flow after the header has been
- * delivered.
+ * Security: the target trusts the header, so a client must never be able to send its own bytes in the header's place.
+ * Therefore only RSTs and empty SYNs are forwarded before the header. For the same reason, a listener with the PROXY
+ * protocol never starts tracking a connection mid-stream. mode/proxy_guard.h protects the flow after the header has
+ * been delivered.
  */
 #ifndef WEIR_PROXY_HANDSHAKE_H
 #define WEIR_PROXY_HANDSHAKE_H
@@ -90,16 +90,17 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		if (reason)
 			return refuse(scratch, reason);
 		/*
-		 * Send the PROXY header only if the flow record can be updated. The update fails if another CPU has
-		 * just processed the target's ACK for the header, in which case resending is unnecessary.
+		 * This write fails if another CPU has just seen the target acknowledge an earlier copy of the header.
+		 * The target then needs no further copy.
 		 */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * This packet is about to be replaced with the PROXY header. If its data does not fit behind the header, save
-	 * the data by cloning the packet to TC ingress. The clone passes through this function again, and is queued.
+	 * The PROXY header is about to overwrite this packet. If the packet's data cannot be sent along with the
+	 * header, the data would be lost. So send a clone of the packet to TC ingress first. When the clone gets here,
+	 * the header has just been sent, so the clone is queued (STEP_HOLD_SEGMENT above).
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
@@ -167,8 +168,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * An SNI-routed ("spliced") flow is not established yet at this point. The target must also acknowledge
-		 * the ClientHello that Weir has buffered. The SYN proxy then marks the flow as established.
+		 * With SNI routing, Weir's SYN proxy has buffered the client's TLS ClientHello to choose the target.
+		 * The flow is established only when the target has acknowledged those bytes too, and the SYN proxy
+		 * handles that. So here, only record that the header has arrived.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -180,8 +182,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * Any SYN-ACK proves that the target has no earlier connection with these addresses and ports. So end
-		 * the earlier flows even if the SYN-ACK does not answer this flow's SYN.
+		 * The flow table may still have a flow for an older connection with the same addresses and ports. A
+		 * target sends a SYN-ACK only if it no longer has that connection. So end the older flow, even if the
+		 * acknowledgment number does not match this flow's SYN.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
@@ -193,8 +196,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 /*
  * Handles a packet while the target has not yet acknowledged the flow's PROXY header.
  *
- * If the client's packet is an IP fragment other than the first, it is dropped. An earlier flow may have forwarded the
- * first fragment, so the target could reassemble the packet and receive data before the PROXY header.
+ * A client's IP fragment is dropped unless it is the first fragment of its packet. Otherwise a client could get data to
+ * the target ahead of the header. It could send a packet's first fragment while its previous connection is still open,
+ * and the remaining fragments now. The target would reassemble them, and read the data in place of the header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

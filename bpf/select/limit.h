@@ -36,10 +36,16 @@ enum limit_action {
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
-		/* Read *full_at before the clock, or another CPU's update could be mistaken for a rate change. */
+		/*
+		 * Read *full_at before the clock. Otherwise another CPU could update *full_at in between, using a later
+		 * time. The value could then look too far in the future, and the check below would refill the bucket.
+		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
-		/* A refill time above "capacity" means that the rate was changed. In that case, reset the bucket. */
+		/*
+		 * Even an empty bucket is full again after the time "capacity". If *full_at is further in the future,
+		 * it was computed with a different rate. In that case, start over with a full bucket.
+		 */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 
 		if (from - now + cost > capacity)
@@ -141,9 +147,11 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
  * Returns REASON_NONE, or the reason why the ACK must be dropped. A retransmitted ACK is checked again, so the
  * handshake can still complete later.
  *
- * A burst can still exceed the connection limit by one connection for each additional CPU. With the PROXY protocol, SNI
- * routes or UDP, all flows that began before the target became full can exceed the limit. Connections that this node
- * takes over from a peer are counted, but never refused.
+ * A target can still exceed its connection limit in three ways:
+ * - Several CPUs pass this check at the same moment. Each additional CPU can add one connection.
+ * - With the PROXY protocol, SNI routes or UDP, a flow is checked some time before it counts as a connection. All flows
+ *   that passed the check before the target became full are still accepted.
+ * - This node takes connections over from a peer. They are counted, but never refused.
  */
 __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
 {

@@ -50,8 +50,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be addressed to a source address of full NAT, as a target's reply is. Despite its name,
- * cannot_be_vip() covers these source addresses too.
+ * Whether a packet may be a target's reply in full NAT, that is, whether its destination may be one of Weir's NAT
+ * source addresses. The filter that cannot_be_vip() reads contains these addresses as well as the VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -107,23 +107,23 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 }
 
 /*
- * Whether a packet is addressed to this host, that is, to an address in the map own_addresses.
- *
- * For a packet on the loopback interface (lo), the result is true without a lookup, because a local client may use a
- * new VIP before user space has added it to the map. This shortcut has two limits:
- * - The listener must have :local-clients. Other listeners must not take traffic from local servers whose addresses are
- *   merely routed to lo.
- * - The destination must not be a loopback address, because a target may be listening there.
- *
- * A listener with :local-clients therefore takes its port on every other address that is routed to lo. To avoid that,
- * an operator can list "lo" in :interfaces instead of setting :local-clients, which needs :xdp-mode :auto or :tc.
- *
- * This function is not inlined, so that its lookup key does not use the caller's stack space.
+ * Whether a packet is addressed to this host, that is, to an address in the map own_addresses. This function is not
+ * inlined, so that its lookup key does not use the caller's stack space.
  */
 __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 {
 	if (!packet)
 		return false;
+	/*
+	 * A client on this host may use a new VIP before user space has added the VIP to the map. So with
+	 * :local-clients, accept a packet on the loopback interface (lo) without a lookup. This shortcut does not cover
+	 * loopback addresses such as 127.0.0.1, because a target may be listening there.
+	 *
+	 * The shortcut has a side effect: if a local server's address is merely routed to lo, the listener takes that
+	 * server's traffic on the listener's port. That is why other listeners do not use the shortcut. An operator can
+	 * avoid it by listing "lo" in :interfaces instead of setting :local-clients. Listing "lo" needs :xdp-mode :auto
+	 * or :tc.
+	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))
 		return true;
