@@ -14,8 +14,8 @@ pins=/sys/fs/bpf/weirupgrade
 work=$(mktemp -d)
 processes=()
 
-# Use nsenter, because 'ip netns exec' would mount another /sys without the BPF file system. This is not a function, because the background
-# process must be nsenter itself so that it can be killed.
+# Use nsenter, because 'ip netns exec' would mount another /sys without the BPF file system. These commands are arrays, because a shell
+# function would run in a subshell, and killing that subshell would not stop the program.
 client=(nsenter --net=/run/netns/weirup-client)
 lb=(nsenter --net=/run/netns/weirup-lb)
 server=(nsenter --net=/run/netns/weirup-server)

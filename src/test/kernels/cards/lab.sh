@@ -86,7 +86,7 @@ in_guest() { # WORD...
     await_guest
 }
 
-# Fills O with an arrangement's options and their defaults, and CARDS_OF with the NICs on each wire.
+# Reads the options of one NIC setup (see arrangements.sh) into the array $O. $CARDS_OF then lists the NICs on each side of the guest.
 read_options() {
     local option side
     O=([listen]='' [beside]='' [return]='' [wire]=finished [clients-mtu]=1500 [backends-mtu]=1500 [address]=vip [target]=global

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {
 
-    /** The maximum number of single-port listeners. Port-range listeners have a separate limit of the same size. */
+    /** The maximum number of listeners. A port range counts as up to 30, because it is stored as aligned blocks. */
     public static final int MAX_LISTENERS = 65_536;
 
     public Listen {

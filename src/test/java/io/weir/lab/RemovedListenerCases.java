@@ -54,7 +54,7 @@ abstract class RemovedListenerCases {
 
     /** A restart removes the connection's own listener. A reload then removes the interface's last listener. */
     @Test
-    void a_connection_survives_the_removal_of_all_listeners_from_its_interface_in_two_steps() throws Exception {
+    void a_connection_survives_when_two_reloads_leave_an_interface_without_listeners() throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"

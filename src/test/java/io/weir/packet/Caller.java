@@ -210,7 +210,7 @@ final class Caller {
                 .answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
     }
 
-    /** Expects the data path to send a SYN to the target in place of the client packet that {@code step} injects. */
+    /** Expects the data path to consume the client packet of this step, and to send a SYN to the target. */
     void calls(Step step) {
         step.counting(target, Count.SYNS).sent(story.forwarded(call(), target));
     }

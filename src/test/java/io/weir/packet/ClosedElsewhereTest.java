@@ -204,7 +204,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_node_that_took_over_a_dsr_connection_still_records_the_fins_that_the_previous_owner_reports() {
+    void a_peers_fin_report_is_recorded_even_after_this_node_took_over_the_dsr_connection() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 

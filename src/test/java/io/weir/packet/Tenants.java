@@ -51,9 +51,10 @@ final class Tenants {
     }
 
     /**
-     * Creates a test case that uses the SNI routes of this class. The case expects the data path to count the reason
-     * codes SYN_ANSWERED (a SYN cookie was sent) and HELLO_TAKEN (a client packet was buffered), and every code in
-     * {@code others}.
+     * Creates a test case whose proxy has SNI routes. The data path must count the reason codes SYN_ANSWERED and
+     * HELLO_TAKEN, which occur in every SNI handshake.
+     *
+     * @param others further reason codes that the data path must count
      */
     static Row row(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return Row.of(sentence, story -> {

@@ -36,7 +36,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void the_scenarios_use_every_key_of_proxies_routes_and_targets() {
+    void every_configuration_key_of_a_proxy_occurs_in_some_scenario() {
         Set<String> used = new HashSet<>();
         scenarios(50).forEach(scenario -> {
             String text = new Configuration(scenario, Version.FIRST).shared();

@@ -126,7 +126,7 @@ final class TrafficMetrics {
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         traffic.forEach((place, of) -> target(place, snapshot, targets)
                 .ifPresent(target -> rows.merge(target, Map.of(place, row(of)), TrafficMetrics::union)));
-        // A target's series in these two metrics appear with its first packet.
+        // These two metrics omit a target until the target has had traffic.
         MetricFamily bytes = page.counter(
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =

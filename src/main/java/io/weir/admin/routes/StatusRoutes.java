@@ -29,7 +29,7 @@ public final class StatusRoutes {
     /** How long packet counters are cached, because reading all of them from the kernel is expensive. */
     private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
 
-    /** How long the list of host settings that block traffic is cached. Building the list reads all firewall rules. */
+    /** How long to cache the host's problems, such as a blocking firewall rule. Reading all rules is slow. */
     private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
 
     private final ManagedNode node;

@@ -53,11 +53,8 @@ public final class ListenKeys {
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
 
     /**
-     * The maximum number of listeners in a configuration: the limit for single ports plus the equal limit for port
-     * ranges. It is checked before any listener is created, because a small file can describe millions of interface and
-     * port combinations.
-     *
-     * <p>A configuration below this maximum may still not fit, because one port range needs up to 30 BPF map entries.
+     * The parser stops at this many listeners, so that an oversized file cannot exhaust the memory. The engine enforces
+     * the exact limit, because only the engine knows which interfaces exist.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 
@@ -65,9 +62,8 @@ public final class ListenKeys {
 
     public static String tooMany(long listeners) {
         return listeners
-                + " listeners are too many: the data path holds " + Listen.MAX_LISTENERS + " on single ports and "
-                + Listen.MAX_LISTENERS + " on ranges; each"
-                + " protocol counts, and without an :address each interface";
+                + " listeners are too many: the data path holds " + Listen.MAX_LISTENERS
+                + "; each protocol counts, and without an :address each interface";
     }
 
     private static Optional<Listen> read(Keys<Listen> keys) {
