@@ -71,6 +71,21 @@ class LauncherPackageTest {
     }
 
     @Test
+    void an_interrupted_build_of_the_class_archive_removes_its_copy_of_the_jars() throws Exception {
+        assertThat(bash("""
+                ROOT=$PWD TARGET=$PWD EMULATED=
+                mkdir -p "$JARS_OF_PACKAGE"
+                packaged_class_path() { :; }
+                dump_archive() { pwd >"$ROOT/copy"; kill -TERM 0; }
+                set -m # gives the job its own process group, as a terminal does
+                archive_classes "$ROOT" &
+                wait 2>/dev/null
+                copy=$(<copy)
+                timeout 20 sh -c 'while [ -e "$0" ]; do sleep 0.05; done' "$copy" && echo "removed $copy"
+                """)).contains("removed /dev/shm/weir-jars.");
+    }
+
+    @Test
     void a_cached_directory_is_rebuilt_only_if_its_inputs_changed_or_its_last_build_failed() throws Exception {
         assertThat(bash("""
                 cached part 1 echo first
