@@ -64,6 +64,12 @@ class OtherFormatTest {
     }
 
     @Test
+    void the_color_codes_of_a_terminal_are_named_as_the_cause() {
+        assertThat(refused(";; saved\n\033[1;32m{:proxies []}\033[0m").getMessage())
+                .contains(":2: found a terminal's color code");
+    }
+
+    @Test
     void a_huge_number_of_brackets_or_comments_causes_a_syntax_error_and_not_a_crash() {
         assertThat(refused("[".repeat(100_000)).getMessage()).contains("nested deeper");
         assertThat(refused("#\n".repeat(100_000)).errors()).hasSize(1);

@@ -52,6 +52,8 @@ public final class SyntaxHints {
     /** Matches a typical first line of YAML: a key followed by a colon, or the document marker "---". */
     private static final Pattern YAML = Pattern.compile("---|(?:- +)?+\"?[A-Za-z_][\\w.-]*+\"?:(?:\\s|$)");
 
+    private static final Pattern COLOR_CODE = Pattern.compile("\\e\\[[0-9;]*+m");
+
     private SyntaxHints() {}
 
     /** Returns advice if an invalid token is a known mistake. A token is the text between spaces or brackets. */
@@ -120,16 +122,18 @@ public final class SyntaxHints {
                 : Optional.empty();
     }
 
-    /** Returns an error if the first characters of an invalid text look like JSON or YAML instead of EDN. */
+    /** Returns an error if an invalid text looks like JSON, YAML or colored terminal output instead of EDN. */
     public static Optional<ConfigFinding> otherFormat(String text) {
+        Matcher color = COLOR_CODE.matcher(text);
+        if (color.find()) {
+            return Optional.of(new ConfigFinding(
+                    "",
+                    lineAt(text, color.start()),
+                    "found a terminal's color code (ESC [ … m): save the text without colors"));
+        }
         Matcher json = JSON.matcher(text);
         if (json.lookingAt()) {
-            int line = 1
-                    + (int) text.substring(0, json.start(1))
-                            .chars()
-                            .filter(next -> next == '\n')
-                            .count();
-            return Optional.of(formatError(line, "JSON", "{\"name\": \"web\", \"port\": 80}"));
+            return Optional.of(formatError(lineAt(text, json.start(1)), "JSON", "{\"name\": \"web\", \"port\": 80}"));
         }
         int line = 0;
         for (String written : (Iterable<String>) text.lines()::iterator) {
@@ -141,6 +145,10 @@ public final class SyntaxHints {
             }
         }
         return Optional.empty();
+    }
+
+    private static int lineAt(String text, int index) {
+        return 1 + (int) text.chars().limit(index).filter(next -> next == '\n').count();
     }
 
     private static ConfigFinding formatError(int line, String format, String example) {
