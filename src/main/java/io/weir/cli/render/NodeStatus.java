@@ -1,7 +1,6 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -49,16 +48,15 @@ public record NodeStatus(
         NodeClient.Pending circuits = node.getAsync("circuits");
         NodeClient.Pending cluster = node.getAsync("cluster/status");
         JsonNode summary = status.json();
-        ArrayNode failures = JsonNodeFactory.instance.arrayNode();
-        traffic.forEach("/failures", failures::add);
+        TargetRow.Traffic counters = traffic.read(json -> ViewReader.read(json, TargetRow.Traffic.class));
         return new NodeStatus(
                 node.address().url().toString(),
                 summary,
                 forJson ? TargetRow.json(health.json(), traffic.json()) : MissingNode.getInstance(),
-                forJson ? List.of() : TargetRow.read(health, traffic),
+                forJson ? List.of() : TargetRow.read(health, counters),
                 circuits.json(),
                 node.get("drains"),
-                failures,
+                JsonNodeFactory.instance.arrayNode().addAll(counters.failures()),
                 cluster.json());
     }
 
