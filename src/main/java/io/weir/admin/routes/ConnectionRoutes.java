@@ -1,6 +1,7 @@
 package io.weir.admin.routes;
 
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Access;
@@ -44,6 +45,7 @@ public record ConnectionRoutes(ManagedNode node) {
      * @param packetsForward packets from client to target; null without statistics
      * @param packetsReverse packets from target to client; null without statistics
      */
+    @JsonSerialize(using = ConnectionSerializer.class)
     public record ConnectionView(
             Protocol protocol,
             String client,

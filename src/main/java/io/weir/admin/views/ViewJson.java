@@ -19,6 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ViewJson {
 
+    private static final Map<Enum<?>, String> WORDS = new ConcurrentHashMap<>();
+
     private ViewJson() {}
 
     /** A mapper that writes field names and enum constants in kebab-case, and an empty {@code Optional} as null. */
@@ -32,7 +34,8 @@ public final class ViewJson {
 
     /** The JSON string of an enum constant: {@code HALF_OPEN} is {@code half-open}. */
     public static String kebab(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return WORDS.computeIfAbsent(
+                constant, key -> key.name().toLowerCase(Locale.ROOT).replace('_', '-'));
     }
 
     @SuppressWarnings("rawtypes")
@@ -50,11 +53,9 @@ public final class ViewJson {
 
     @SuppressWarnings("rawtypes")
     private static final class EnumSerializer extends JsonSerializer<Enum> {
-        private final Map<Enum<?>, String> words = new ConcurrentHashMap<>();
-
         @Override
         public void serialize(Enum value, JsonGenerator generator, SerializerProvider provider) throws IOException {
-            generator.writeString(words.computeIfAbsent((Enum<?>) value, ViewJson::kebab));
+            generator.writeString(kebab(value));
         }
     }
 }
