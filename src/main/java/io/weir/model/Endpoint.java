@@ -131,6 +131,9 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
      */
     @Override
     public String toString() {
+        if (zone.isEmpty() && hasPort()) {
+            return address.withPort(port);
+        }
         String host = address.family() == IpAddress.Family.V4 ? scopedAddress() : "[" + scopedAddress() + "]";
         return host + ":" + portText();
     }

@@ -62,7 +62,7 @@ public record Flow(
 
         @Override
         public String toString() {
-            return address.beforePort() + ":" + port;
+            return address.withPort(port);
         }
     }
 

@@ -3,6 +3,7 @@ package io.weir.model;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
@@ -115,6 +116,37 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return family == Family.V4 ? toString() : "[" + this + "]";
     }
 
+    /** Formats the address with a port: {@code 10.0.0.1:80}, {@code [2001:db8::1]:80}. */
+    String withPort(int port) {
+        return family == Family.V4 && port >= 0 ? dottedQuad(port) : beforePort() + ":" + port;
+    }
+
+    /**
+     * Formats an IPv4 address, and the port unless it is negative. Without the C2 compiler, filling an array from its
+     * end is several times faster than concatenating the numbers.
+     */
+    private String dottedQuad(int port) {
+        byte[] text = new byte["255.255.255.255:2147483647 ".length()];
+        int start = port < 0 ? text.length : prepend(text, text.length, ':', port);
+        for (int shift = 0; shift < 32; shift += 8) {
+            start = prepend(text, start, '.', (int) (low >>> shift) & 255);
+        }
+        return new String(text, start + 1, text.length - start - 1, StandardCharsets.ISO_8859_1);
+    }
+
+    /** Writes a separator and a decimal number that end before {@code end}. Returns the separator's position. */
+    private static int prepend(byte[] text, int end, char separator, int number) {
+        int start = end;
+        int rest = number;
+        do {
+            int tenth = (int) (rest * 0xcccccccdL >>> 35); // rest / 10; the C1 compiler would use a slow division
+            text[--start] = (byte) ('0' + rest - 10 * tenth);
+            rest = tenth;
+        } while (rest != 0);
+        text[--start] = (byte) separator;
+        return start;
+    }
+
     public InetAddress toInetAddress() {
         try {
             return InetAddress.getByAddress(bytes());
@@ -150,7 +182,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     @Override
     public String toString() {
         if (family == Family.V4) {
-            return (low >>> 24) + "." + (low >>> 16 & 255) + "." + (low >>> 8 & 255) + "." + (low & 255);
+            return dottedQuad(-1);
         }
         int[] groups = new int[8];
         for (int i = 0; i < 8; i++) {

@@ -37,4 +37,14 @@ final class AddressTextTest {
             assertThat(IpAddress.parse(v6.toString())).isEqualTo(v6);
         }
     }
+
+    @Test
+    void ipv4_addresses_and_all_ports_are_formatted_in_decimal() {
+        for (int port = 0; port <= 65_535; port++) {
+            String text = port / 256 + ".0.255." + port % 256;
+            IpAddress address = IpAddress.parse(text);
+            assertThat(address).hasToString(text);
+            assertThat(new Flow.Peer(address, port)).hasToString(text + ":" + port);
+        }
+    }
 }
