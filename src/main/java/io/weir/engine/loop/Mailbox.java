@@ -22,8 +22,15 @@ final class Mailbox {
 
     record PendingCommand(Command event, CompletableFuture<Snapshot> answer) {}
 
+    /** A fact that replaces {@code count} consecutive facts. */
+    private record Merged(Fact fact, long count) {
+        Merged after(Merged earlier) {
+            return new Merged(fact.after(earlier.fact), count + earlier.count);
+        }
+    }
+
     private final Deque<PendingCommand> commands = new ArrayDeque<>();
-    private final Map<Class<? extends Fact>, Fact> facts = new LinkedHashMap<>();
+    private final Map<Class<? extends Fact>, Deque<Merged>> facts = new LinkedHashMap<>();
     private boolean closed;
 
     /** Queues a command. The returned future fails immediately if the queue is full or closed. */
@@ -41,13 +48,27 @@ final class Mailbox {
         return answer;
     }
 
+    /**
+     * Queues a fact. A merge copies both facts, so only facts with the same count are merged here, as in a merge sort.
+     * Merging each new fact with all earlier ones would take quadratic time if thousands of targets change at once.
+     */
     synchronized void put(Fact fact) {
-        facts.merge(fact.getClass(), fact, (earlier, latest) -> latest.after(earlier));
+        Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());
+        Merged latest = new Merged(fact, 1);
+        while (!queued.isEmpty() && queued.getLast().count() == latest.count()) {
+            latest = latest.after(queued.removeLast());
+        }
+        queued.add(latest);
         notifyAll();
     }
 
     synchronized List<Fact> takeFacts() {
-        List<Fact> taken = List.copyOf(facts.values());
+        List<Fact> taken = facts.values().stream()
+                .map(queued -> queued.stream()
+                        .reduce((earlier, later) -> later.after(earlier))
+                        .orElseThrow()
+                        .fact())
+                .toList();
         facts.clear();
         return taken;
     }
