@@ -12,6 +12,7 @@ import java.net.DatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
+import java.net.Proxy;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -47,7 +48,9 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    private final Socket socket = new Socket();
+    /** Without NO_PROXY, each connect would build and parse a URI to ask for a SOCKS proxy. */
+    private final Socket socket = new Socket(Proxy.NO_PROXY);
+
     private final Tls tls;
     private final DsrCheckRouter detours;
     private final Duration timeout;
