@@ -4,12 +4,15 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.weir.admin.views.ViewJson;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Writes and reads JSON. Field names are in kebab case, as in the configuration file. */
 public final class CliJson {
@@ -41,23 +44,13 @@ public final class CliJson {
         return MAPPER.readTree(text);
     }
 
-    /** Reads the value at the parser's current token. */
-    static JsonNode read(JsonParser json) throws IOException {
-        return MAPPER.readTree(json);
-    }
-
-    /** Converts the value at a parser's current token. */
-    public interface Parsing<T> {
-        T read(JsonParser json) throws IOException;
-    }
-
-    /** @throws IOException unless the text is a JSON object or array */
-    public static <T> T read(byte[] text, Parsing<T> parsing) throws IOException {
-        try (JsonParser json = MAPPER.createParser(text)) {
-            if (json.nextToken() == null || !json.currentToken().isStructStart()) {
-                throw new IOException("expected a JSON object or array");
+    /** Visits the elements of the array at a JSON pointer, without building the tree of the whole text. */
+    public static void forEach(byte[] text, String pointer, Consumer<JsonNode> visitor) throws IOException {
+        ObjectReader reader = MAPPER.readerFor(JsonNode.class);
+        try (MappingIterator<JsonNode> elements = (pointer.isEmpty() ? reader : reader.at(pointer)).readValues(text)) {
+            while (elements.hasNextValue()) {
+                visitor.accept(elements.nextValue());
             }
-            return parsing.read(json);
         }
     }
 

@@ -98,13 +98,13 @@ public final class NodeClient {
             return NodeClient.this.json(response());
         }
 
-        /** Reads a large response with a method of {@link ViewReader}, without building its tree. */
-        public <T> T read(CliJson.Parsing<T> parsing) {
+        /** Visits the elements of one array of a large response, as {@link CliJson#forEach} does. */
+        public void forEach(String pointer, Consumer<JsonNode> visitor) {
             if (response().status() >= 400) {
                 throw refusal(response());
             }
             try {
-                return CliJson.read(response().body(), parsing);
+                CliJson.forEach(response().body(), pointer, visitor);
             } catch (IOException notJson) {
                 throw notWeir("HTTP " + response().status() + " without JSON");
             }

@@ -51,7 +51,7 @@ final class ConnectionRows {
             nextPage = page.peek("next")
                     .filter(_ -> left > 0)
                     .map(next -> requestPage(node, query, Optional.of(next), left));
-            wanted = printer.print(page);
+            wanted = printer.print(page.json().path("connections"));
         }
     }
 

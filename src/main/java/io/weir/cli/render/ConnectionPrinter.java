@@ -1,11 +1,10 @@
 package io.weir.cli.render;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
-import io.weir.admin.routes.ConnectionRoutes.PageView;
 import io.weir.cli.CliJson;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ViewReader;
-import io.weir.cli.client.NodeClient;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -88,11 +87,9 @@ public final class ConnectionPrinter {
         return printed;
     }
 
-    /** Prints a node's response to {@code GET connections}. Returns false if the output is closed. */
-    public boolean print(NodeClient.Pending page) {
-        return json
-                ? printJson(page.json().path("connections"))
-                : print(page.read(text -> ViewReader.read(text, PageView.class)).connections());
+    /** Prints a JSON array of connections from a node. Returns false if the output is closed. */
+    public boolean print(JsonNode rows) {
+        return json ? printJson(rows) : print(ViewReader.list(rows, ConnectionView.class));
     }
 
     /** Prints a page of connections. Returns false if the output is closed. */
@@ -105,8 +102,7 @@ public final class ConnectionPrinter {
         return !out.checkError();
     }
 
-    /** Prints a page of connections as JSON, with any unknown fields. Returns false if the output is closed. */
-    public boolean printJson(Iterable<?> rows) {
+    private boolean printJson(Iterable<?> rows) {
         StringBuilder text = new StringBuilder();
         rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
         out.print(text);
@@ -120,8 +116,7 @@ public final class ConnectionPrinter {
     }
 
     private List<String[]> cells(List<ConnectionView> rows) {
-        columns.forEach(
-                column -> column.visible = column.visible || rows.stream().anyMatch(column.neededBy));
+        columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
         vip.visible = !proxy.visible; // rows read from the BPF maps have no proxy name, so show their VIP
         Column[] wanted = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
         List<String[]> lines = new ArrayList<>();

@@ -1,6 +1,7 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -48,15 +49,16 @@ public record NodeStatus(
         NodeClient.Pending circuits = node.getAsync("circuits");
         NodeClient.Pending cluster = node.getAsync("cluster/status");
         JsonNode summary = status.json();
-        TargetRow.Traffic counters = traffic.read(json -> ViewReader.read(json, TargetRow.Traffic.class));
+        ArrayNode failures = JsonNodeFactory.instance.arrayNode();
+        traffic.forEach("/failures", failures::add);
         return new NodeStatus(
                 node.address().url().toString(),
                 summary,
                 forJson ? TargetRow.json(health.json(), traffic.json()) : MissingNode.getInstance(),
-                forJson ? List.of() : TargetRow.read(health, counters),
+                forJson ? List.of() : TargetRow.read(health, traffic),
                 circuits.json(),
                 node.get("drains"),
-                JsonNodeFactory.instance.arrayNode().addAll(counters.failures()),
+                failures,
                 cluster.json());
     }
 

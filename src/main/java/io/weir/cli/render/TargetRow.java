@@ -73,25 +73,19 @@ public record TargetRow(
         return rows;
     }
 
-    /** The fields of {@code GET health} that {@link #read} needs, for one proxy. */
-    private record ProxyHealth(String proxyName, List<TargetHealthView> targets) {}
-
-    /** The fields of {@code GET traffic} that {@code weir status} needs. */
-    record Traffic(List<Volume> targets, List<JsonNode> failures) {
-        record Volume(String proxyName, String targetId, VolumeView volume) {}
-    }
-
     /** Parses each target's health and traffic volume. This is far cheaper than {@link #json} for many targets. */
-    static List<TargetRow> read(NodeClient.Pending health, Traffic traffic) {
+    static List<TargetRow> read(NodeClient.Pending health, NodeClient.Pending traffic) {
         Map<List<String>, VolumeView> volumes = new HashMap<>();
-        traffic.targets().forEach(row -> volumes.put(List.of(row.proxyName(), row.targetId()), row.volume()));
+        traffic.forEach(
+                "/targets", row -> volumes.put(keyOf(row), ViewReader.read(row.path("volume"), VolumeView.class)));
         List<TargetRow> rows = new ArrayList<>();
-        for (ProxyHealth proxy : health.read(json -> ViewReader.list(json, ProxyHealth.class))) {
-            for (TargetHealthView target : proxy.targets()) {
-                VolumeView volume = volumes.get(List.of(proxy.proxyName(), target.targetId()));
-                rows.add(new TargetRow(proxy.proxyName(), target, 0, Optional.ofNullable(volume), 0));
+        health.forEach("", proxy -> {
+            String name = proxy.path("proxy-name").asText();
+            for (TargetHealthView target : ViewReader.list(proxy.path("targets"), TargetHealthView.class)) {
+                VolumeView volume = volumes.get(List.of(name, target.targetId()));
+                rows.add(new TargetRow(name, target, 0, Optional.ofNullable(volume), 0));
             }
-        }
+        });
         return rows;
     }
 

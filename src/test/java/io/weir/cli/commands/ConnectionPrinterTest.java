@@ -7,11 +7,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.weir.admin.Rig;
-import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
-import io.weir.cli.ViewReader;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
@@ -35,8 +33,8 @@ class ConnectionPrinterTest {
     private final PrintWriter out = new PrintWriter(text);
     private int visited;
 
-    private static List<ConnectionView> page(List<JsonNode> rows) {
-        return ViewReader.list(JsonNodeFactory.instance.arrayNode().addAll(rows), ConnectionView.class);
+    private static JsonNode page(List<JsonNode> rows) {
+        return JsonNodeFactory.instance.arrayNode().addAll(rows);
     }
 
     private static ObjectNode row(String client) {
@@ -74,8 +72,8 @@ class ConnectionPrinterTest {
         for (int count = 0; count <= rows.size(); count++) {
             text.getBuffer().setLength(0);
             ConnectionPrinter printer = new ConnectionPrinter(out, true);
-            printer.printJson(rows.subList(0, count / 2));
-            printer.printJson(rows.subList(count / 2, count));
+            printer.print(page(rows.subList(0, count / 2)));
+            printer.print(page(rows.subList(count / 2, count)));
             printer.finish();
 
             assertThat(text).hasToString(CliJson.write(rows.subList(0, count)) + "\n");
