@@ -56,7 +56,9 @@ final class LateReplicaRows {
                 Row.of("a node that has never had a peer resets an unknown connection at once", story -> {
                             Packet data = FullNatRows.fullNat(story).request(ACK);
                             enableReplication(story, 2);
-                            withoutPeers(story, () -> story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data)));
+                            withoutPeers(
+                                    story,
+                                    () -> story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data)));
                         })
                         .counting(CONNECTION_UNKNOWN),
                 Row.of("an unknown connection to a listener with SNI routes also waits for its replica", story -> {

@@ -143,7 +143,9 @@ public final class SettingsKeys {
 
     private static HealthChecks health(Keys<HealthChecks> keys) {
         return new HealthChecks(
-                keys.key("health-check-enabled", "give a default health check to every proxy that has no `:health-check`")
+                keys.key(
+                                "health-check-enabled",
+                                "give a default health check to every proxy that has no `:health-check`")
                         .optional(Kind.flag(), HealthChecks::enabled),
                 keys.key("health-check-defaults", "default HEALTH-CHECK")
                         .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),
