@@ -84,7 +84,7 @@ final class CheckOptionKeys {
                 keys.key("role", "required database role")
                         .maybe(Kind.oneOf(Role.class), "any", CheckOptions::role)
                         .or(base::role),
-                keys.key("command", "check program to run, by its name in the `:commands` setting")
+                keys.key("command", "name of the entry in `:commands` that runs the check")
                         .maybe(CommonKinds.NAME, "none", CheckOptions::command)
                         .or(base::command));
         refuseKeysOfOtherTypes(keys, type, options);

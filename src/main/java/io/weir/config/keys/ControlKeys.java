@@ -53,7 +53,7 @@ public final class ControlKeys {
                     keys -> Optional.of(new RateLimits(
                             keys.key("per-source", "a RATE that limits each client address (IPv6: each /64)")
                                     .maybe(RATE, "no limit", RateLimits::perSource),
-                            keys.key("per-backend", "a RATE that limits each target, across all proxies")
+                            keys.key("per-backend", "a RATE of new connections to each target, across all proxies")
                                     .maybe(RATE, "no limit", RateLimits::perTarget))))
             .named("RateLimits");
 

@@ -87,7 +87,7 @@ public final class PoolKeys {
                 ProxyOption.RETRIES);
         keys.optional(
                 "on-idle",
-                "keep or reset TCP connections that exceed the idle timeout",
+                "`:reset` closes TCP connections that exceed the idle timeout",
                 Kind.oneOf(OnIdle.class),
                 ProxyOption.ON_IDLE);
         keys.optional(
