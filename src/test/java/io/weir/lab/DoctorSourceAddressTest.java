@@ -63,7 +63,7 @@ class DoctorSourceAddressTest {
         assertThat(findings()).containsExactly(Finding.good("the backend 10.0.0.1:80 of web accepts connections"));
         reject("ip saddr " + SOURCE);
         assertThat(findings()).singleElement().satisfies(finding -> {
-            assertThat(finding.level()).isEqualTo(Finding.Level.WARNING);
+            assertThat(finding.level()).isEqualTo(Finding.Level.PROBLEM);
             assertThat(finding.text()).contains(BLOCKED);
         });
     }

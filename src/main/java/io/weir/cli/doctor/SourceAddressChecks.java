@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.doctor;
 
-import static io.weir.node.host.Finding.warning;
+import static io.weir.node.host.Finding.problem;
 
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Desired;
@@ -57,7 +57,7 @@ final class SourceAddressChecks {
                         : Optional.empty();
                 // If this host's own address fails too, then the port is closed, and the source address is no cause.
                 if (refusal.isPresent() && Reachability.of(target).isEmpty()) {
-                    return Optional.of(warning(new Backend(target, target, backend.proxy())
+                    return Optional.of(problem(new Backend(target, target, backend.proxy())
                             + " accepts connections from this host, but not from the source address " + source + " ("
                             + refusal.get() + "): check that the backend's firewall allows " + source
                             + ", and that the network routes that address to this host"));
