@@ -58,10 +58,10 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_backend_that_blocks_only_the_source_address_is_reported() {
+    void a_backend_that_silently_drops_only_the_source_address_is_reported() {
         run(proxy("web", ":port 80", SOURCE), "");
         assertThat(findings()).containsExactly(Finding.good("the backend 10.0.0.1:80 of web accepts connections"));
-        reject("ip saddr " + SOURCE);
+        web.run("nft add rule inet f in ip saddr " + SOURCE + " drop");
         assertThat(findings()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Finding.Level.PROBLEM);
             assertThat(finding.text()).contains(BLOCKED);
