@@ -9,6 +9,9 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.render.Table;
 import io.weir.engine.DataplaneException;
 import io.weir.model.Endpoint;
+import io.weir.stats.DataPathCounts.Failures;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.Failure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -56,6 +59,20 @@ class StatusCommandsTest extends NodeCommandFixture {
                 .containsPattern("VRRP INSTANCE +ROLE +SINCE\nclients +master ");
         assertThat(out.toString().lines()).allMatch(line -> line.length() <= Table.WIDTH);
         assertThat(err.toString()).isEmpty();
+    }
+
+    @Test
+    void status_names_the_period_of_the_failure_counts() {
+        int proxy = rig.operations.status().proxies().getFirst().number();
+        rig.counted.failures.add(new Failures(new Place(proxy, 0), Failure.DENIED, 4));
+
+        assertThat(run("status")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines())
+                .containsSequence(
+                        "",
+                        "failed connections in total, since the last reboot or 'weir detach'",
+                        "PROXY  TARGET  WHY     CONNECTIONS",
+                        "web    -       denied            4");
     }
 
     @Test
