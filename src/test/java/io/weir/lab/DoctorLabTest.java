@@ -33,6 +33,7 @@ class DoctorLabTest {
             web.address("eth0", "10.0.0.1/24");
             web.address("eth0", "10.0.0.80/32"); // the host "web" also plays the VRRP master, so it has the VIP
             lab.closes(Backend.start(web, "web", 80));
+            Backend unhealthy = lab.closes(Backend.start(web, "unhealthy", 81));
             lb.run("chmod 600 " + lab.write("keyring", KEY));
             Weir weir = new Weir(lb, "lb");
             weir.begin(configuration(lab, weir, "10.0.0.80", "")).await(line -> line.contains(" ready: "));
@@ -41,6 +42,13 @@ class DoctorLabTest {
                     "it is the backup",
                     () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pins())).get("clients")
                             instanceof VipRole.Backup);
+
+            Await.until(
+                    "the health check has failed",
+                    () -> new Console(lb)
+                            .get("health/checked")
+                            .findValuesAsText("status")
+                            .contains("unhealthy"));
 
             // A seed is a peer that a node contacts to join the cluster. This seed is the running node itself, which
             // stands in for a peer.
@@ -51,6 +59,7 @@ class DoctorLabTest {
                     .contains(
                             "answers as lb, and has our key",
                             "has all VIPs",
+                            "! the backend 10.0.0.1:81 of checked fails its health check (connection refused)",
                             "! hosts on eth1 reach every port",
                             "eth0 (veth) as tc",
                             "the clock is",
@@ -80,6 +89,7 @@ class DoctorLabTest {
                     """);
             lb.defaultRoute("10.0.0.1");
             web.defaultRoute("10.0.0.251");
+            unhealthy.close();
             Program.End end = weir.start(List.of(), "doctor", file).end();
             assertThat(end.status()).isEqualTo(1);
             assertThat(String.join("\n", end.output()))
@@ -95,7 +105,9 @@ class DoctorLabTest {
                             "the route of a.test has no target",
                             "-2 is down",
                             "drops VRRP adverts",
-                            "drops connections from peers");
+                            "drops connections from peers",
+                            "the backend 10.0.0.1:81 of checked does not answer")
+                    .doesNotContain("fails its health check", "cannot check the targets' health");
         }
     }
 
@@ -113,7 +125,9 @@ class DoctorLabTest {
         return """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0" "eth1"] :address "%s" :port 80}
                             :default-target {:ip "10.0.0.1" :port 80}
-                            :sni-routes [{:sni-hostname "a.test" :target {:ip "10.0.0.1" :port 80}}]}]
+                            :sni-routes [{:sni-hostname "a.test" :target {:ip "10.0.0.1" :port 80}}]}
+                           {:name "checked" :listen {:interfaces ["eth0"] :address "%<s" :port 81} :health-check {}
+                            :default-target ["10.0.0.1:80" {:ip "10.0.0.1" :port 81 :health-check {:port 82}}]}]
                  :settings {:pin-path "%s" :max-connections 1000 :vrrp-notify-fifo "%s"
                             :admin-api {:enabled true} :metrics {:enabled true :port 9090}
                             :cluster {:enabled true :node-id "lb" :seeds [%s] :keyring-file "%s"}}}

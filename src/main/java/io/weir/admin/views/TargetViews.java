@@ -95,7 +95,7 @@ public final class TargetViews {
             long downtimeMs,
             Optional<Long> lastChangeMs) {}
 
-    enum ReasonKind {
+    public enum ReasonKind {
         CONFIGURED,
         ROUND_ROBIN,
         LEAST_CONNECTIONS,

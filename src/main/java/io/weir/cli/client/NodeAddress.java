@@ -77,6 +77,19 @@ public record NodeAddress(
                 named.isPresent());
     }
 
+    /** Returns the address of this host's node from its settings alone, ignoring the environment. */
+    public static NodeAddress of(AdminApi api) {
+        return new NodeAddress(
+                url(api),
+                key(api),
+                api.tls().map(tls -> TrustedCertificates.only(tls.certificate())),
+                Optional.empty(),
+                api.enabled()
+                        ? Optional.empty()
+                        : Optional.of("the admin API is disabled: set :admin-api {:enabled true} under :settings"),
+                false);
+    }
+
     /**
      * Finds the node that uses a configuration file. Errors in the file only cause a warning, because operators must
      * still be able to reach the running node.

@@ -22,11 +22,12 @@ import java.util.stream.Stream;
 /**
  * A target of a proxy.
  *
+ * @param configured the address and port as configured, which identify the target in the admin API
  * @param endpoint the address and port to which {@code weir doctor} connects from this host's own address
  * @param forClients the address and port that get the clients' connections. This differs from {@code endpoint} only for
  *     a target without a port, whose health check has a separate port.
  */
-record Backend(Endpoint endpoint, Endpoint forClients, Proxy proxy) {
+record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Proxy proxy) {
 
     /** Returns the targets that are configured by IP address, without duplicates. */
     static List<Backend> of(Desired desired) {
@@ -51,7 +52,8 @@ record Backend(Endpoint endpoint, Endpoint forClients, Proxy proxy) {
         }
         HealthCheck check = target.healthCheck().orElse(proxy.healthDefaults(settings));
         int port = proxy.listen().port();
-        return Stream.of(new Backend(endpoint.orPort(check.port().orElse(port)), endpoint.orPort(port), proxy));
+        return Stream.of(
+                new Backend(endpoint, endpoint.orPort(check.port().orElse(port)), endpoint.orPort(port), proxy));
     }
 
     boolean hasTcp() {

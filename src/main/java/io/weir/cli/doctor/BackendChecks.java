@@ -8,6 +8,7 @@ import io.weir.config.setup.Network;
 import io.weir.linux.net.PacketTap;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Desired;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.ProxyOption;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Checks that backends are reachable, and that their replies return through this host. */
 public final class BackendChecks {
@@ -47,6 +49,7 @@ public final class BackendChecks {
     private final Network network;
     private final SourceAddressChecks sources;
     private final Set<Backend> reached = new ConcurrentSkipListSet<>(Comparator.comparing(Backend::endpoint));
+    private final Set<Endpoint> unreachable = new ConcurrentSkipListSet<>();
 
     public BackendChecks(Desired desired, Network network) {
         this.desired = desired;
@@ -72,16 +75,26 @@ public final class BackendChecks {
     /** Checks that the reachable NAT-mode backends route their replies through this host. Needs CAP_NET_RAW. */
     public List<Finding> routesBack(Vrrp vrrp) {
         return new RouteChecks(
-                        network, vrrp, desired.settings().control().cluster().enabled())
+                        network, vrrp, desired.settings().control().cluster().enabled(), unreachable::add)
                 .examine(reached.stream()
                         .filter(backend -> backend.proxy().option(ProxyOption.MODE) == Mode.NAT)
                         .toList());
+    }
+
+    /** Returns the proxy name and target ID of each backend that these checks have reported as unreachable. */
+    Set<List<String>> unreachable() {
+        return Backend.ofEachProxy(desired)
+                .filter(backend -> unreachable.contains(backend.endpoint()))
+                .map(backend ->
+                        List.of(backend.proxy().name(), backend.configured().toString()))
+                .collect(Collectors.toSet());
     }
 
     private Optional<Finding> test(Backend backend) {
         try (RoutingTable routes = new RoutingTable()) {
             if (network.interfaceTo(backend.endpoint()).isEmpty()
                     && !routes.isOwn(backend.endpoint().address().bytes())) {
+                unreachable.add(backend.endpoint());
                 return Optional.of(
                         problem("there is no route to " + backend + ": correct its address, or add a route"));
             }
@@ -90,6 +103,7 @@ public final class BackendChecks {
         boolean connects = backend.hasTcp() && backend.proxy().directReturn().isEmpty();
         Optional<String> refusal = connects ? Reachability.of(backend.endpoint()) : Optional.empty();
         if (refusal.isPresent()) {
+            unreachable.add(backend.endpoint());
             return Optional.of(backend.unresolved()
                     .orElse(problem(
                             backend + " does not answer (" + refusal.get() + "): start it, or check its firewall")));

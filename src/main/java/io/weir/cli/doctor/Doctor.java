@@ -120,6 +120,9 @@ public final class Doctor {
             check("return routes", () -> backends.routesBack(Vrrp.of(desired)));
             check("ARP for the VIPs", backends::arpForVips);
         }
+        if (node(desired).isPresent()) {
+            check("the targets' health", () -> UnhealthyTargets.examine(desired, backends.unreachable()));
+        }
         check("limits", () -> kernel.limits(node(desired)));
         if (desired.settings().control().cluster().enabled()) {
             attempt("peers", () -> peers(desired));

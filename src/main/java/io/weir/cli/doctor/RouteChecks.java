@@ -6,6 +6,7 @@ import static io.weir.node.host.Finding.warning;
 
 import io.weir.config.setup.Network;
 import io.weir.config.setup.Network.Held;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.node.host.Finding;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -35,6 +37,7 @@ final class RouteChecks {
     private final List<Held> addresses;
     private final Vrrp vrrp;
     private final boolean hasPeers;
+    private final Consumer<Endpoint> unreachable;
 
     /**
      * The SYN probes for one backend.
@@ -45,11 +48,13 @@ final class RouteChecks {
      */
     private record Trial(Backend backend, String via, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
-    RouteChecks(Network network, Vrrp vrrp, boolean hasPeers) {
+    /** @param unreachable receives each backend that is reported because its MAC address is unresolved */
+    RouteChecks(Network network, Vrrp vrrp, boolean hasPeers, Consumer<Endpoint> unreachable) {
         this.network = network;
         this.addresses = network.addresses();
         this.vrrp = vrrp;
         this.hasPeers = hasPeers;
+        this.unreachable = unreachable;
     }
 
     /** Tests the return route of each backend, except backends that run on this host. */
@@ -104,7 +109,9 @@ final class RouteChecks {
         if (!someComeBack
                 && !backend.hasTcp()
                 && trial.direct().filter(arrivals::containsKey).isEmpty()) {
-            return backend.unresolved().orElseGet(() -> unknown(backend, "it does not respond to TCP"));
+            Optional<Finding> unresolved = backend.unresolved();
+            unresolved.ifPresent(_ -> unreachable.accept(backend.endpoint()));
+            return unresolved.orElseGet(() -> unknown(backend, "it does not respond to TCP"));
         }
         if (vrrp.standsBy(backend.proxy(), addresses)) {
             return someComeBack && vrrp.isBackupOfAll()

@@ -57,7 +57,7 @@ final class SourceAddressChecks {
                         : Optional.empty();
                 // If this host's own address fails too, then the port is closed, and the source address is no cause.
                 if (refusal.isPresent() && Reachability.of(target).isEmpty()) {
-                    return Optional.of(problem(new Backend(target, target, backend.proxy())
+                    return Optional.of(problem(new Backend(backend.configured(), target, target, backend.proxy())
                             + " accepts connections from this host, but not from the source address " + source + " ("
                             + refusal.get() + "): check that the backend's firewall allows " + source
                             + ", and that the network routes that address to this host"));

@@ -32,6 +32,7 @@ class DoctorBackendsTest {
     private static final Vrrp ALONE = new Vrrp(false, Map.of());
 
     private final Namespaces hosts = new Namespaces("doc");
+    private BackendChecks checks;
 
     @TempDir
     private Path directory;
@@ -108,6 +109,8 @@ class DoctorBackendsTest {
                         "PROBLEM the backend 10.0.0.1:80 of web answers clients through this host, which is the backup",
                         "GOOD the backend 10.0.0.2:80 of web is reached; 'weir doctor' on the node with the VIP can test its return route",
                         "PROBLEM the backend 10.0.0.9:80 of web does not answer ARP");
+        assertThat(checks.unreachable())
+                .containsExactlyInAnyOrder(List.of("web", "10.9.0.1:80"), List.of("web", "10.0.0.9:80"));
     }
 
     /** Runs the backend checks of {@code weir doctor}, and returns the findings without their suggested fixes. */
@@ -123,7 +126,7 @@ class DoctorBackendsTest {
                                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :port 80 :protocols [:"
                                         + protocol + "]} :default-target [",
                                 "]}]}")));
-        BackendChecks checks = new BackendChecks(ConfigFile.read(file).desired(), new SetupHost());
+        checks = new BackendChecks(ConfigFile.read(file).desired(), new SetupHost());
         return NetworkNamespace.run(
                 hosts.path("lb"),
                 () -> Stream.concat(checks.answers().stream(), checks.routesBack(vrrp).stream())

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.doctor;
+
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import io.weir.admin.StoppingRigs;
+import io.weir.config.ConfigFile;
+import io.weir.engine.facts.Event.HealthChanged;
+import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.model.Endpoint;
+import io.weir.model.ProxyTarget;
+import io.weir.node.host.Finding;
+import io.weir.policy.HealthTrack.Status;
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class UnhealthyTargetsTest {
+
+    private static final String FAILS = "the backend 10.0.0.1:80 of web fails its health check (HTTP 500)";
+    private static final String REMEDY = ": fix the backend, or correct its :health-check";
+
+    @AutoClose
+    private static final StoppingRigs STOPPING = new StoppingRigs();
+
+    @Test
+    void an_unhealthy_target_is_one_warning_even_if_it_is_in_two_pools() {
+        String route = ":source-routes [{:source \"192.168.0.0/16\" :targets [\"10.0.0.1:80\" \"10.0.0.2:80\"]}]";
+        assertThat(examine(2, 1, route, Set.of())).containsExactly(warning(FAILS + REMEDY));
+    }
+
+    @Test
+    void a_pool_without_a_usable_target_is_a_problem_and_reported_targets_are_left_out() {
+        assertThat(examine(2, 2, "", Set.of(List.of("web", "10.0.0.2:80"))))
+                .containsExactly(problem(FAILS + ", and its pool has no usable target" + REMEDY));
+    }
+
+    @Test
+    void a_pool_that_rejects_its_clients_is_left_to_the_data_path_checks() {
+        assertThat(examine(1, 1, ":when-no-target :reject", Set.of())).containsExactly(warning(FAILS + REMEDY));
+    }
+
+    @Test
+    void at_most_ten_targets_are_listed() {
+        assertThat(examine(20, 13, "", Set.of()))
+                .hasSize(11)
+                .endsWith(warning("3 more backends are unhealthy: 'weir health' lists all"));
+    }
+
+    /** Examines a node whose first {@code unhealthy} targets fail their checks. */
+    private static List<Finding> examine(int targets, int unhealthy, String keys, Set<List<String>> reported) {
+        String proxies = """
+                :proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :health-check {} :default-target [%s] %s}]
+                """.formatted(
+                        IntStream.rangeClosed(1, targets)
+                                .mapToObj(number -> "\"10.0.0." + number + ":80\"")
+                                .collect(Collectors.joining(" ")),
+                        keys);
+        Rig rig = new Rig(Rig.OPEN, "{" + proxies + "}");
+        try {
+            rig.engine.tell(new HealthChanged(IntStream.rangeClosed(1, targets)
+                    .boxed()
+                    .collect(Collectors.toMap(
+                            number -> new ProxyTarget("web", Endpoint.of("10.0.0." + number, 80)),
+                            number -> Optional.of(
+                                    number <= unhealthy
+                                            ? new Checked(Status.UNHEALTHY, "HTTP 500")
+                                            : new Checked(Status.HEALTHY, ""))))));
+            rig.operations.enableStatistics(true); // a command returns only after the engine has handled earlier events
+            String settings = ":settings {:admin-api {:enabled true :port %d}}"
+                    .formatted(URI.create(rig.admin.url()).getPort());
+            return UnhealthyTargets.examine(ConfigFile.parse("{" + proxies + settings + "}", "weir.edn"), reported);
+        } finally {
+            STOPPING.add(rig);
+        }
+    }
+}
