@@ -171,6 +171,14 @@ groups:
           summary: "{{ $labels.instance }} refuses connections for lack of source ports"
           description: "Add an address to :source-addresses. weir status names the target."
 
+      - alert: WeirConnectionsFail
+        expr: lb_outages{kind="connections_fail"} > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "All connections of a proxy on {{ $labels.instance }} fail"
+          description: "The servers refuse the connections or do not answer. weir status names the proxy and the likely cause."
+
       - alert: WeirProgramRefused
         expr: lb_outages{kind="program_refused"} > 0
         labels: {severity: critical}

@@ -42,6 +42,7 @@ tests:
       - {series: 'lb_outages{instance="c", kind="peer_dead"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="program_refused"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="no_source_port"}', values: '1x60'}
+      - {series: 'lb_outages{instance="c", kind="connections_fail"}', values: '1x60'}
       - {series: 'lb_source_ports_used{instance="c", proxy_name="web", target_ip="10.0.0.1", target_port="80"}', values: '30000x60'}
       - {series: 'lb_source_ports_limit{instance="c", proxy_name="web", target_ip="10.0.0.1", target_port="80"}', values: '36280x60'}
       - {series: 'lb_outages{instance="c", kind="no_target"}', values: '1x60'}
@@ -78,6 +79,7 @@ tests:
           - {labels: '{alertname="WeirReloadFailed"}', value: 1}
           - {labels: '{alertname="WeirRoleUnknown"}', value: 1}
           - {labels: '{alertname="WeirNoSourcePort"}', value: 1}
+          - {labels: '{alertname="WeirConnectionsFail"}', value: 1}
           - {labels: '{alertname="WeirSourcePortsNearlyOut"}', value: 1}
           - {labels: '{alertname="WeirStateNotStored"}', value: 1}
           - {labels: '{alertname="WeirTableFull"}', value: 1}

@@ -35,7 +35,8 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         REVISION_UNCONFIRMED(false, 0),
         DISCOVERY_FAILED(false, 0),
         TARGETS_DIFFER(false, 0),
-        ADDRESS_HOOK_FAILED(true, 3);
+        ADDRESS_HOOK_FAILED(true, 3),
+        CONNECTIONS_FAIL(true, 3);
 
         private final boolean stopsTraffic;
         private final int delaySeconds;

@@ -13,11 +13,13 @@ import io.weir.node.host.UnansweredAddresses;
 import io.weir.node.peers.RevisionService;
 import io.weir.node.problems.BackupTraffic;
 import io.weir.node.problems.EmptyGroups;
+import io.weir.node.problems.FailingProxies;
 import io.weir.node.problems.MissingVips;
 import io.weir.node.problems.OutageWatch;
 import io.weir.node.problems.PortShortage;
 import io.weir.node.problems.VipOwnerRecord;
 import io.weir.node.vip.VipWatch;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -33,6 +35,7 @@ final class NodeOutages {
         MissingVips missing = new MissingVips(HeldVips::hasVrrpSocket, UnansweredAddresses::ask, held);
         BackupTraffic backup = new BackupTraffic(node.counts);
         PortShortage ports = new PortShortage(node.counts);
+        FailingProxies failing = new FailingProxies(node.counts, node.diagnosis.failures());
         Supplier<HostAddresses> host = watch.oncePerPoll(HostAddresses::read);
         watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), host.get()))
                 .add(
@@ -49,6 +52,7 @@ final class NodeOutages {
                         Kind.PROGRAM_REFUSED,
                         () -> node.dataplane.delayedBindingRefusal().flatMap(why -> sniRefusal(node.status(), why)))
                 .addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000))
+                .add(Kind.CONNECTIONS_FAIL, () -> failing.find(node.status(), vips.roles(), host.get(), Instant.now()))
                 .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::staleRoles))
                 .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
                 .add(

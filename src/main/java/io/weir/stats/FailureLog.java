@@ -79,17 +79,17 @@ public final class FailureLog implements AutoCloseable {
     public List<FailedConnection> latest(ConnectionFilter filter, int limit) {
         List<FailedConnection> all =
                 new ArrayList<>(source.pending(connection -> connection.matches(filter), Math.min(limit, KEPT)));
-        synchronized (this) {
-            read();
-            latest.values()
-                    .forEach(kept -> kept.stream()
-                            .filter(connection -> connection.matches(filter))
-                            .forEach(all::add));
-        }
+        recorded().stream().filter(connection -> connection.matches(filter)).forEach(all::add);
         return all.stream()
                 .sorted(Comparator.comparing(FailedConnection::time).reversed())
                 .limit(limit)
                 .toList();
+    }
+
+    /** The latest failed connections of each kind. Unlike {@link #latest}, this does not scan the flow table. */
+    public synchronized List<FailedConnection> recorded() {
+        read();
+        return latest.values().stream().flatMap(Deque::stream).toList();
     }
 
     @Override

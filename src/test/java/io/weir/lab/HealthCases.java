@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests that health checks detect servers that die, hang or send invalid answers. */
@@ -109,6 +110,30 @@ abstract class HealthCases {
             assertThat(console.reason(2)).isEqualTo("unhealthy: connection refused");
         }
         Proof.say("an nginx was left alone for HTTP 500, while it hung, and when it was killed");
+    }
+
+    @Test
+    void a_healthy_server_without_a_route_to_the_clients_is_a_problem_until_a_connection_succeeds() {
+        ControlSite control = shared.withNewService(1, ":health-check {}", ":syn-timeout-sec 1");
+        Console console = control.console();
+        BooleanSupplier isReported = () ->
+                console.get("status").path("outages").findValuesAsText("kind").contains("connections_fail");
+        Host server = control.site().serverHost(1);
+        server.ip("route add blackhole " + Site.CLIENT_V4);
+        try {
+            Await.until("the problem is reported", () -> {
+                assertThat(control.ask(4)).containsOnlyKeys(ControlSite.NOBODY);
+                return isReported.getAsBoolean();
+            });
+            assertThat(console.get("health/web").findValuesAsText("status")).containsExactly("healthy");
+            assertThat(control.weir().command("status").output())
+                    .anyMatch(line -> line.matches("problem .* of web .* route to the clients leads through Weir.*"));
+            assertThat(control.weir().command("ready").output()).containsExactly("ready");
+        } finally {
+            server.ip("route del blackhole " + Site.CLIENT_V4);
+        }
+        Await.until("a connection succeeds", () -> control.ask().equals("web1"));
+        Await.until("the problem is over", () -> !isReported.getAsBoolean());
     }
 
     private static void awaitFirstChecks(Console console) {

@@ -226,7 +226,14 @@ final class Trial {
         NO_FALSE_OUTAGE.await(
                 Duration.ofSeconds(15),
                 () -> site.onAnyNode(node -> {
-                    JsonNode outages = node.get("status").path("outages");
+                    // The test reports no VRRP roles, so a former master does not know that it is the backup. That
+                    // node gets no more connections, and correctly reports its last failures until they age out.
+                    List<JsonNode> outages = node.get("status")
+                            .path("outages")
+                            .valueStream()
+                            .filter(outage -> node == site.steering.active()
+                                    || !outage.path("kind").asText().equals("connections_fail"))
+                            .toList();
                     return outages.isEmpty() ? Optional.empty() : Optional.of(outages.toString());
                 }));
     }

@@ -22,9 +22,13 @@ public final class FakeFailures implements FailureSource {
     public volatile long omitted;
 
     public void add(Failure failure, int clientPort, Instant time) {
+        add(Protocol.TCP, failure, clientPort, time);
+    }
+
+    public void add(Protocol protocol, Failure failure, int clientPort, Instant time) {
         waiting.add(new FailedConnection(
                 time,
-                Protocol.TCP,
+                protocol,
                 new Flow.Peer(IpAddress.parse("198.51.100.7"), clientPort),
                 new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
                 Optional.of("web"),

@@ -80,8 +80,7 @@ public final class BackupTraffic {
      * <p>A VIP outside the local subnets may be routed to the VRRP master without being on any of its interfaces. So
      * such a VIP counts as another node's only if this node is not the master of any VRRP instance.
      */
-    private static Map<Integer, IpAddress> foreignVips(
-            Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
+    static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
                 roles.values().stream().filter(VipRole.Master.class::isInstance).count();
         Map<Integer, IpAddress> foreign = new HashMap<>();

@@ -20,9 +20,13 @@ public final class EmptyGroups {
     /** @param localFaults the targets to which this host has no route or link */
     public static List<Outage> find(Snapshot snapshot, Set<ProxyTarget> localFaults) {
         return snapshot.proxies().stream()
-                .filter(proxy -> proxy.groups().anyMatch(group -> hasNoUsableTarget(proxy, group)))
+                .filter(EmptyGroups::existIn)
                 .map(proxy -> outage(proxy, localFaults))
                 .toList();
+    }
+
+    static boolean existIn(ProxyStatus proxy) {
+        return proxy.groups().anyMatch(group -> hasNoUsableTarget(proxy, group));
     }
 
     /** Whether a group has no usable target. Ignores targets in an address family that the proxy does not use. */

@@ -25,6 +25,7 @@ const OUTAGES = {
   forwarding_off: 'IP forwarding is disabled',
   program_refused: 'The kernel rejected a BPF program',
   no_source_port: 'Source ports are exhausted',
+  connections_fail: 'All connections of a proxy fail',
   address_hook_failed: 'The address hook fails',
   bgp_down: 'A BGP session is down',
   standby: 'This node is in standby',

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.problems;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.Mode;
+import io.weir.model.Outage;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import io.weir.node.host.HostAddresses;
+import io.weir.policy.VipRole;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.DataPathCounts.Connections;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.FailedConnection;
+import io.weir.stats.Failure;
+import io.weir.stats.FailureLog;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because they
+ * come from another address than the clients' connections. Not thread-safe.
+ *
+ * <p>Failures come from the failure log, because the counters have neither the protocol nor the start time. UDP is left
+ * out, because a successful query is not counted as a connection.
+ */
+public final class FailingProxies {
+
+    private static final int MIN_FAILURES = 3;
+
+    /** How long a successful connection prevents the report. */
+    private static final Duration AFTER_SUCCESS = Duration.ofSeconds(30);
+
+    /** How long a failure counts. A handshake that times out also gets the time of {@code :syn-timeout-sec}. */
+    private static final Duration MAX_AGE = Duration.ofSeconds(60);
+
+    /** Reading many connection counters is slow, so a node with 16,000 targets reads them only every 8 seconds. */
+    private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
+
+    private final DataPathCounts counts;
+    private final FailureLog log;
+    private final Map<Integer, Progress> byProxy = new HashMap<>();
+    private Instant readAt = Instant.EPOCH;
+    private Duration pause = Duration.ZERO;
+
+    /**
+     * @param opened the proxy's total of successful connections
+     * @param since when that total was first read; connections that began earlier do not count as failures
+     * @param reportFrom the earliest time for a report
+     */
+    private record Progress(long opened, Instant since, Instant reportFrom) {}
+
+    public FailingProxies(DataPathCounts counts, FailureLog log) {
+        this.counts = counts;
+        this.log = log;
+    }
+
+    /** @param roles this node's VRRP role, by the name of the VRRP instance */
+    public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host, Instant now) {
+        boolean isBackup = !roles.isEmpty() && roles.values().stream().noneMatch(VipRole.Master.class::isInstance);
+        Set<Integer> foreign = BackupTraffic.foreignVips(snapshot, roles, host).keySet();
+        List<ProxyStatus> watched = snapshot.proxies().stream()
+                .filter(status -> !isBackup && !foreign.contains(status.number()))
+                // In direct server return, Weir sees no replies, so spoofed SYNs look like unanswered connections.
+                .filter(status -> status.proxy().option(ProxyOption.MODE) != Mode.DSR)
+                .filter(status -> !EmptyGroups.existIn(status))
+                .toList();
+        readSuccesses(watched.stream().map(ProxyStatus::number).collect(Collectors.toSet()), now);
+        Duration synTimeout =
+                snapshot.settings().orElse(Settings.DEFAULT).timeouts().syn();
+        Map<String, List<FailedConnection>> recent = log.recorded().stream()
+                .filter(failed -> failed.protocol() == Protocol.TCP)
+                .filter(failed -> failed.time()
+                        .plus(failed.failure() == Failure.REFUSED ? MAX_AGE : MAX_AGE.plus(synTimeout))
+                        .isAfter(now))
+                .collect(Collectors.groupingBy(failed -> failed.proxy().orElse("")));
+        return watched.stream()
+                .filter(status -> fails(
+                        status.number(), recent.getOrDefault(status.proxy().name(), List.of())))
+                .map(status -> outage(status.proxy()))
+                .toList();
+    }
+
+    private void readSuccesses(Set<Integer> proxies, Instant now) {
+        byProxy.keySet().retainAll(proxies);
+        if (proxies.isEmpty() || Duration.between(readAt, now).abs().compareTo(pause) < 0) {
+            return;
+        }
+        Map<Place, Connections> connections = counts.connections();
+        Map<Integer, Long> totals = new HashMap<>();
+        connections.forEach((place, count) -> totals.merge(place.proxy(), count.opened(), Long::sum));
+        for (int proxy : proxies) {
+            long opened = totals.getOrDefault(proxy, 0L);
+            if (byProxy.computeIfAbsent(proxy, _ -> new Progress(opened, now, now))
+                            .opened()
+                    != opened) {
+                byProxy.put(proxy, new Progress(opened, now, now.plus(AFTER_SUCCESS)));
+            }
+        }
+        readAt = now;
+        pause = PAUSE_PER_COUNTER.multipliedBy(connections.size());
+    }
+
+    private boolean fails(int proxy, List<FailedConnection> recent) {
+        Progress progress = byProxy.get(proxy);
+        // An incomplete handshake shows that a target has answered, as healthy targets do in a spoofed SYN flood.
+        if (progress == null
+                || readAt.isBefore(progress.reportFrom())
+                || recent.stream().anyMatch(failed -> failed.failure() == Failure.INCOMPLETE)) {
+            return false;
+        }
+        return recent.stream()
+                        .filter(failed -> failed.failure() == Failure.REFUSED || failed.failure() == Failure.UNANSWERED)
+                        .filter(failed -> failed.time().isAfter(progress.since()))
+                        .count()
+                >= MIN_FAILURES;
+    }
+
+    private static Outage outage(Proxy proxy) {
+        return new Outage(
+                Outage.Kind.CONNECTIONS_FAIL,
+                proxy.name(),
+                "all recent TCP connections of " + proxy.name()
+                        + " were refused or unanswered: check that the servers are up, and that "
+                        + (proxy.option(ProxyOption.MODE) == Mode.FULL_NAT
+                                ? "their firewalls allow Weir's source address"
+                                : "their route to the clients leads through Weir")
+                        + "; see 'weir connections --failed' and 'weir doctor'");
+    }
+}

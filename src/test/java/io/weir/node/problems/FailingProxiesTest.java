@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.problems;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.ConfigFile;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.Desired;
+import io.weir.model.Outage;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.policy.Exclusion;
+import io.weir.policy.VipRole;
+import io.weir.policy.Weights.Reason;
+import io.weir.stats.Failure;
+import io.weir.stats.FailureLog;
+import io.weir.testing.FakeCounts;
+import io.weir.testing.FakeFailures;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FailingProxiesTest {
+
+    private static final int WEB = 1;
+
+    private final FakeCounts counts = new FakeCounts();
+    private final FakeFailures failures = new FakeFailures();
+    private final FailingProxies failing = new FailingProxies(counts, new FailureLog(failures));
+    private String mode = "nat";
+    private String address = ":address \"" + Hosts.VIP + "\"";
+    private Reason weight = new Reason.Configured();
+    private Map<String, VipRole> roles = Map.of();
+
+    @ParameterizedTest
+    @CsvSource({
+        "nat, UNANSWERED, their route to the clients leads through Weir",
+        "full-nat, REFUSED, their firewalls allow Weir's source address"
+    })
+    void three_failures_without_a_success_are_reported_with_the_remedy_for_the_mode(
+            String mode, Failure failure, String remedy) {
+        this.mode = mode;
+        at(0);
+        fail(2, failure, 1);
+        assertThat(at(2)).isEmpty();
+        fail(1, failure, 2);
+        assertThat(at(3))
+                .containsExactly(new Outage(
+                        Outage.Kind.CONNECTIONS_FAIL,
+                        "web",
+                        "all recent TCP connections of web were refused or unanswered: check that the servers are up,"
+                                + " and that " + remedy + "; see 'weir connections --failed' and 'weir doctor'",
+                        false));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"REFUSED, 61", "UNANSWERED, 91"})
+    void the_problem_ends_when_the_failures_age_out(Failure failure, int end) {
+        at(0);
+        fail(3, failure, 1);
+        assertThat(at(end - 1)).hasSize(1);
+        assertThat(at(end)).isEmpty();
+    }
+
+    @Test
+    void a_success_of_the_same_proxy_ends_the_problem_and_prevents_it_for_thirty_seconds() {
+        at(0);
+        fail(3, Failure.REFUSED, 1);
+        counts.connect(WEB + 1, 1, 1, 0);
+        assertThat(at(2)).hasSize(1);
+        counts.connect(WEB, 1, 1, 0);
+        assertThat(at(3)).isEmpty();
+        fail(3, Failure.REFUSED, 4);
+        assertThat(at(32)).isEmpty();
+        assertThat(at(33)).hasSize(1);
+    }
+
+    @Test
+    void handshakes_that_began_before_a_success_and_time_out_later_are_ignored() {
+        at(0);
+        counts.connect(WEB, 1, 1, 0);
+        at(10);
+        fail(3, Failure.UNANSWERED, 9);
+        assertThat(at(45)).isEmpty();
+    }
+
+    @Test
+    void failures_and_successes_from_before_a_restart_are_ignored() {
+        counts.connect(WEB, 1, 500, 0);
+        fail(3, Failure.REFUSED, 9);
+        assertThat(at(10)).isEmpty();
+        fail(3, Failure.REFUSED, 11);
+        assertThat(at(12)).hasSize(1);
+    }
+
+    @Test
+    void a_spoofed_syn_flood_is_not_reported_if_a_target_answers_some_of_it() {
+        at(0);
+        fail(1, Failure.INCOMPLETE, 1);
+        fail(100, Failure.UNANSWERED, 2);
+        assertThat(at(35)).isEmpty();
+    }
+
+    @Test
+    void direct_server_return_is_not_reported() {
+        mode = "dsr";
+        at(0);
+        fail(100, Failure.UNANSWERED, 1);
+        assertThat(at(35)).isEmpty();
+    }
+
+    @Test
+    void refused_datagrams_and_connections_that_weir_rejects_are_not_reported() {
+        at(0);
+        for (int port = 1; port <= 3; port++) {
+            failures.add(Protocol.UDP, Failure.REFUSED, port, Instant.ofEpochSecond(1));
+        }
+        fail(3, Failure.DENIED, 1);
+        assertThat(at(2)).isEmpty();
+    }
+
+    @Test
+    void failures_of_a_pool_without_a_usable_target_are_not_reported_even_after_it_recovers() {
+        at(0);
+        weight = new Reason.Excluded(Exclusion.DRAINED, true);
+        fail(3, Failure.REFUSED, 1);
+        assertThat(at(2)).isEmpty();
+        weight = new Reason.Configured();
+        assertThat(at(3)).isEmpty();
+    }
+
+    @Test
+    void a_backup_reports_nothing_and_ignores_its_old_failures_when_it_becomes_master() {
+        address = "";
+        at(0);
+        fail(3, Failure.REFUSED, 1);
+        assertThat(at(2)).hasSize(1);
+        roles = Map.of("clients", new VipRole.Backup(0));
+        assertThat(at(3)).isEmpty();
+        roles = Map.of("clients", new VipRole.Master(0));
+        assertThat(at(4)).isEmpty();
+    }
+
+    @Test
+    void a_proxy_whose_VIP_is_on_the_master_of_another_vrrp_instance_is_not_reported() {
+        roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
+        at(0);
+        fail(3, Failure.REFUSED, 1);
+        assertThat(at(2)).isEmpty();
+    }
+
+    @Test
+    void the_counters_of_16000_targets_are_read_only_every_eight_seconds() {
+        for (int target = 1; target <= 16_000; target++) {
+            counts.connect(WEB, target, 1, 0);
+        }
+        at(0);
+        fail(3, Failure.REFUSED, 1);
+        counts.connect(WEB, 1, 2, 0);
+        assertThat(at(7)).hasSize(1);
+        assertThat(at(8)).isEmpty();
+    }
+
+    private void fail(int connections, Failure failure, int second) {
+        for (int port = 1; port <= connections; port++) {
+            failures.add(failure, port, Instant.ofEpochSecond(second));
+        }
+    }
+
+    private List<Outage> at(int second) {
+        Desired desired = ConfigFile.parse("""
+                {:proxies [{:name "web" :mode :%s :listen {:interfaces ["eth0"] %s :port 80} :default-target "10.0.0.1:80"}]}
+                """.formatted(mode, address), "weir.edn");
+        Proxy proxy = desired.proxies().getFirst();
+        TargetStatus target =
+                new TargetStatus(proxy.targets().findFirst().orElseThrow(), Optional.empty(), 1, 1, weight);
+        Snapshot node = new Snapshot(
+                1,
+                true,
+                Optional.of(desired.settings()),
+                List.of(new ProxyStatus(proxy, WEB, List.of(target), List.of())),
+                List.of(),
+                Map.of(),
+                Map.of(),
+                Snapshot.NONE.conditions(),
+                Optional.empty(),
+                0,
+                0);
+        return failing.find(node, roles, Hosts.host(), Instant.ofEpochSecond(second));
+    }
+}
