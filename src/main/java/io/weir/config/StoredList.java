@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config;
 
+import io.weir.config.edn.Edn;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
+import io.weir.model.Heap;
 import io.weir.model.IpAddress;
 import io.weir.model.Prefixes;
 import io.weir.model.ProxyOption;
@@ -106,6 +108,30 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
                             "a line ';; weir-list' is damaged or from a newer version: remove it, or upgrade weir")));
         }
         return lists;
+    }
+
+    /** Returns the :allow and :deny files that a valid configuration text names, but does not embed. */
+    public static List<Path> missingIn(String text, String name) {
+        Map<Path, StoredList> embedded = in(text, name);
+        return listFiles(ConfigFile.document(strip(text), name, Heap.MAX_VALUES))
+                .filter(file -> !embedded.containsKey(file))
+                .distinct()
+                .toList();
+    }
+
+    private static Stream<Path> listFiles(Edn value) {
+        return switch (value) {
+            case Edn.Vector vector -> vector.items().stream().flatMap(StoredList::listFiles);
+            case Edn.Table table ->
+                table.entries().stream()
+                        .flatMap(entry -> entry.key() instanceof Edn.Word key
+                                        && key.name().matches("allow|deny")
+                                        && entry.value() instanceof Edn.Table list
+                                        && list.find("file").orElse(list) instanceof Edn.Text file
+                                ? Stream.of(Path.of(file.value()).normalize())
+                                : listFiles(entry.value()));
+            default -> Stream.empty();
+        };
     }
 
     private static StoredList parse(String line) {

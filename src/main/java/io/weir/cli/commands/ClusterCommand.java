@@ -189,6 +189,7 @@ final class ClusterCommand extends NodeCommand {
         show(node.post("cluster/invite"), InvitationView.class, invitation -> out().println(invitation.command()));
         note(
                 "run this on the new node within ten minutes; it works once, and anyone who has it gets the cluster's key");
+        note("if the new node still runs HAProxy, nginx or LVS, add --from FILE with that program's configuration");
         return ExitCode.DONE;
     }
 }

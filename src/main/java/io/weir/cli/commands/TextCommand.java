@@ -4,14 +4,17 @@ package io.weir.cli.commands;
 import static io.weir.cli.CommandFailure.refuseIf;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.cli.Failures;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.config.ConfigFile;
+import io.weir.config.StoredList;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -86,8 +89,10 @@ abstract class TextCommand extends NodeCommand {
         JsonNode trial = node.post("revisions?dry-run=true", body);
         RevisionResultView result = ViewReader.read(trial, RevisionResultView.class);
         boolean isNew = result.changed();
+        List<String> warnings = isRestore ? missingListWarnings(node, text, name) : List.of();
+        warnings.forEach(warning -> note("warning: " + warning));
         if (dryRun || !isNew || !(isJson() && yes)) {
-            report(trial);
+            report(withWarnings(trial, warnings));
         }
         if (dryRun || !isNew) {
             return !isNew;
@@ -102,7 +107,33 @@ abstract class TextCommand extends NodeCommand {
         if (!result.parent().isEmpty()) {
             body.put("parent", result.parent());
         }
-        showMessage(node.post("revisions", body));
+        showMessage(withWarnings(node.post("revisions", body), warnings));
         return true;
+    }
+
+    /**
+     * Returns a warning for each access list that a backup names but does not contain. This is not an error, because
+     * backups from earlier versions contain no lists.
+     */
+    private static List<String> missingListWarnings(NodeClient node, String backup, String name) {
+        List<Path> missing = Failures.ofConfig(() -> StoredList.missingIn(backup, name));
+        List<String> loaded = missing.isEmpty()
+                ? List.of()
+                : node.get("config").findParents("checksum").stream()
+                        .map(list -> list.path("file").asText())
+                        .toList();
+        return missing.stream()
+                .map(file -> name + " has no ';; weir-list' line with the contents of " + file + ", so "
+                        + (loaded.contains(file.toString())
+                                ? "the running list stays in use; 'weir reload' reads the file again"
+                                : "the list is read from that file on this node"))
+                .toList();
+    }
+
+    private static JsonNode withWarnings(JsonNode response, List<String> warnings) {
+        if (!warnings.isEmpty() && response instanceof ObjectNode object) {
+            warnings.forEach(object.putArray("warnings")::add);
+        }
+        return response;
     }
 }

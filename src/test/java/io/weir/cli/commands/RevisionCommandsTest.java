@@ -3,6 +3,7 @@ package io.weir.cli.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.Rig;
 import io.weir.cli.ExitCode;
 import io.weir.cluster.revision.Revision;
@@ -98,6 +99,44 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 .as(err.toString())
                 .isEqualTo(ExitCode.DONE);
         assertThat(rig.configurations.applied.text().length()).isEqualTo(text.length());
+    }
+
+    @Test
+    void restoring_a_backup_warns_about_each_access_list_that_it_names_but_does_not_contain() throws IOException {
+        Path running = Files.writeString(directory.resolve("running.txt"), "198.51.100.1\n");
+        String text = Rig.WEB.replace(":listen", ":deny {:file \"" + running + "\"} :listen");
+        rig.operations.replace(ConfigFile.parse(text, ""));
+        text = text.replace(":listen", ":allow {:file \"/etc/weir/new.txt\"} :listen");
+        String backup = Files.writeString(directory.resolve("backup.edn"), text).toString();
+        String start = backup + " has no ';; weir-list' line with the contents of ";
+        List<String> warnings = List.of(
+                start + running + ", so the running list stays in use; 'weir reload' reads the file again",
+                start + "/etc/weir/new.txt, so the list is read from that file on this node");
+
+        services.typed.add("n");
+        run("apply", "--restore", backup);
+        assertThat(out.toString()).endsWith("nothing has changed\n");
+        assertThat(err.toString()).contains(warnings);
+        for (String option : List.of("--dry-run", "--yes")) {
+            assertThat(json("apply", "--restore", backup, "--json", option).path("warnings"))
+                    .extracting(JsonNode::asText)
+                    .isEqualTo(warnings);
+        }
+        assertThat(json("apply", backup, "--json", "--yes").has("warnings")).isFalse();
+
+        Files.writeString(Path.of(backup), text + ";; weir-list 1 /etc/weir/new.txt lb-1 1 0 \n");
+        assertThat(json("apply", "--restore", backup, "--json", "--yes").path("warnings"))
+                .extracting(JsonNode::asText)
+                .containsExactly(warnings.getFirst());
+    }
+
+    @Test
+    void an_invitation_prints_only_the_command_on_standard_output_and_mentions_the_from_option() {
+        rig.operations.replace(node(":api-key \"" + KEY + "\""));
+
+        assertThat(run("cluster", "invite")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("weir setup --join 10.0.0.251 --token 00\n");
+        assertThat(err.toString()).contains("add --from FILE");
     }
 
     @Test
