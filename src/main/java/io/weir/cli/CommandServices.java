@@ -86,8 +86,12 @@ public interface CommandServices {
      */
     List<String> stopsService(Path file, Desired desired);
 
-    /** Lists the changes in a valid configuration file that the running node would refuse to reload, one line each. */
-    List<String> refusedByReload(Path file);
+    /**
+     * Lists the changes in a valid configuration file that the running node would refuse to reload, one line each.
+     *
+     * @param isReplacement whether the file is meant to replace the node's file. If not, only the node's file is compared
+     */
+    List<String> refusedByReload(Path file, boolean isReplacement);
 
     /** Lists what the configuration needs but this host currently lacks, one line each. */
     List<String> missingOnHost(Desired desired);

@@ -114,7 +114,7 @@ public final class FakeCommandServices implements CommandServices {
     }
 
     @Override
-    public List<String> refusedByReload(Path file) {
+    public List<String> refusedByReload(Path file, boolean isReplacement) {
         return List.of();
     }
 

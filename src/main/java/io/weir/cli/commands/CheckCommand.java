@@ -68,7 +68,7 @@ final class CheckCommand extends PrintingCommand {
             configuration.refusals().forEach(line -> out().println("'weir run' would refuse it: " + line));
             configuration.warnings().forEach(line -> out().println("warning: " + line));
             services()
-                    .refusedByReload(config)
+                    .refusedByReload(config, diff)
                     .forEach(line -> out().println("warning: 'weir reload' would refuse it: " + line));
             services().missingOnHost(desired).stream()
                     .filter(line -> !startErrors.contains(line))

@@ -260,8 +260,8 @@ public final class LocalServices implements CommandServices {
     }
 
     @Override
-    public List<String> refusedByReload(Path file) {
-        return ReloadForecast.refusals(file);
+    public List<String> refusedByReload(Path file, boolean isReplacement) {
+        return ReloadForecast.refusals(file, isReplacement);
     }
 
     private TrialLoad programs(Desired desired) {

@@ -76,16 +76,20 @@ public final class NodeRecord {
      */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);
-        Optional<String> key = written.flatMap(node -> node.adminApi().apiKey());
+        return running(source, written.flatMap(node -> node.adminApi().apiKey()))
+                .or(() -> written);
+    }
+
+    /** Finds the running node that was started with this configuration file. {@code key} is the file's API key. */
+    static Optional<NodeLocation> running(Path source, Optional<String> key) {
         try (Stream<Path> files = Files.list(OwnFiles.RUN)) {
             return files.filter(file -> file.toString().endsWith(SUFFIX))
                     .flatMap(file -> read(file, source, key).stream())
                     .filter(node -> PinLock.holder(node.pinPath()).isPresent())
                     .findFirst()
-                    .map(NodeRecord::reloaded)
-                    .or(() -> written);
+                    .map(NodeRecord::reloaded);
         } catch (IOException noneHasRun) {
-            return written;
+            return Optional.empty();
         }
     }
 
@@ -103,10 +107,12 @@ public final class NodeRecord {
                     path(values, "tls-cert")
                             .flatMap(cert -> path(values, "tls-key").map(secret -> new AdminApi.Tls(cert, secret))),
                     Optional.empty());
-            return path(values, "source")
-                    .filter(source.toAbsolutePath().normalize()::equals)
-                    .flatMap(_ -> path(values, "pin-path"))
-                    .map(pins -> new NodeLocation(pins, admin));
+            Optional<Path> started = path(values, "source");
+            return started.isPresent()
+                            && Files.isSameFile(
+                                    started.get(), source.toAbsolutePath().normalize())
+                    ? path(values, "pin-path").map(pins -> new NodeLocation(pins, admin))
+                    : Optional.empty();
         } catch (IOException | IllegalArgumentException damaged) {
             return Optional.empty();
         }

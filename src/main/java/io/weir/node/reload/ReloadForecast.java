@@ -24,12 +24,16 @@ public final class ReloadForecast {
 
     private ReloadForecast() {}
 
-    /** Lists the edits that a reload would refuse. Empty if no node runs with this file, or if an error occurs. */
-    public static List<String> refusals(Path file) {
+    /**
+     * Lists the edits that a reload would refuse. Empty if no node runs with this file, or if an error occurs.
+     *
+     * @param isReplacement whether to also compare with a node that runs another file with the same pin path
+     */
+    public static List<String> refusals(Path file, boolean isReplacement) {
         try {
             return Optional.of(file)
                     .filter(Files::isRegularFile) // skip a pipe, because the caller has already consumed its content
-                    .flatMap(NodeRecord::find)
+                    .flatMap(_ -> isReplacement ? NodeRecord.find(file) : NodeRecord.running(file, Optional.empty()))
                     .filter(node -> PinLock.holder(node.pinPath()).isPresent())
                     .map(node -> {
                         Desired edited = NodeFile.read(file).desired();

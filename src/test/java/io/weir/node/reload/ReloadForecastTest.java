@@ -5,8 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
 import io.weir.model.Desired;
+import io.weir.model.NodeLocation;
+import io.weir.node.host.PinLock;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +42,30 @@ class ReloadForecastTest {
 
         assertThat(refusals(started, started, config(81, ":max-connections 2000 :udp-timeout-sec 5")))
                 .containsExactly("settings.max-connections: 1000 -> 2000 needs a restart");
+    }
+
+    @Test
+    @Tag("kernel") // needs root, to write to /run/weir
+    void a_file_that_the_node_does_not_run_is_compared_only_if_it_is_meant_as_a_replacement() throws IOException {
+        Path pins = directory.resolve("pins");
+        String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
+        Desired started = ConfigFile.parse(text, "");
+        Path own = Files.writeString(directory.resolve("weir.edn"), text.replace(" 1000", " 2000"));
+        Path link = Files.createSymbolicLink(directory.resolve("link.edn"), own);
+        Path other = Files.copy(own, directory.resolve("imported.edn"));
+        ReloadRecord record = new ReloadRecord(ReloadRecord.of(pins));
+        try (PinLock _ = PinLock.acquire(pins)) {
+            record.recordConfiguration(started);
+            NodeRecord.write(Optional.of(own), NodeLocation.of(started.settings()));
+
+            String refusal = "settings.max-connections: 1000 -> 2000 needs a restart";
+            assertThat(ReloadForecast.refusals(own, false)).containsExactly(refusal);
+            assertThat(ReloadForecast.refusals(link, false)).containsExactly(refusal);
+            assertThat(ReloadForecast.refusals(other, true)).containsExactly(refusal);
+            assertThat(ReloadForecast.refusals(other, false)).isEmpty();
+        } finally {
+            record.remove();
+        }
     }
 
     @Test
