@@ -220,6 +220,34 @@ class SwitchoverTest {
     }
 
     @Test
+    void the_source_address_option_applies_to_imported_proxies_that_have_no_source_of_their_own() throws IOException {
+        String db = HAPROXY.replace("web", "db").replace("80:80", "80:81\nsource 192.0.2.80");
+        write("haproxy/haproxy.cfg", HAPROXY + db);
+        switchOver("--peer", "192.0.2.252", "--source-address", "192.0.2.90");
+
+        Desired desired = ConfigFile.load(etc.resolve("weir/weir.edn"));
+        assertThat(desired.proxies())
+                .extracting(proxy -> proxy.name() + proxy.sourceAddresses(desired.settings()))
+                .containsExactly("web[192.0.2.90]", "db[192.0.2.80]");
+        assertThat(keepalived).content().contains("weir_vips");
+        assertThat(out.toString()).containsOnlyOnce("not apply").contains("not apply to db, which has its own");
+    }
+
+    @Test
+    void setup_refuses_a_source_address_that_cannot_move_with_the_vips() throws IOException {
+        String haproxy = etc.resolve("haproxy/haproxy.cfg").toString();
+        for (String source : List.of("192.0.2.251", "192.0.2.252", "10.9.9.9")) {
+            assertThat(setup("--from", haproxy, "--peer", "192.0.2.252", "--source-address", source))
+                    .isEqualTo(2);
+            assertThat(err.toString()).contains(source + " cannot move with the VIPs");
+        }
+        Files.delete(keepalived);
+        assertThat(setup("--from", haproxy, "--source-address", "192.0.2.90")).isEqualTo(2);
+        assertThat(err.toString()).contains("nothing would add 192.0.2.90");
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+    }
+
+    @Test
     void setup_does_not_use_up_the_join_token_if_the_file_to_import_is_unreadable() {
         List<Object> tokens = new ArrayList<>();
         services = with("join", arguments -> tokens.add(arguments[1]));

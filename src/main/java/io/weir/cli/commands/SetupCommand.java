@@ -9,7 +9,6 @@ import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
 import io.weir.cli.setup.SetupUndo;
 import io.weir.cli.setup.Switchover;
-import io.weir.config.importer.Import;
 import io.weir.config.setup.Setup;
 import io.weir.config.setup.SetupRequest.Part;
 import io.weir.model.IpAddress;
@@ -98,7 +97,7 @@ final class SetupCommand extends Subcommand {
             names = "--source-address",
             paramLabel = "ADDRESS",
             description =
-                    "With full-nat, the source address that backends see; repeatable (default: the VIP, or this host's "
+                    "With full-nat or --from, the source address that backends see; repeatable (default: the VIP, or this host's "
                             + "address). With --bgp, write this node's address in an unused prefix, as in 10.9.0.1/28, so that "
                             + "connections survive the node")
     private List<String> sources = new ArrayList<>();
@@ -193,6 +192,9 @@ final class SetupCommand extends Subcommand {
         if (!diff && !dryRun && !yes && files.isChanged()) {
             out().println("--diff shows every line that changes.");
         }
+        if (dryRun && join != null) {
+            out().println("This dry run has used up the token: run 'weir cluster invite' again before you join.");
+        }
         out().flush();
         if (dryRun) {
             return ExitCode.DONE;
@@ -205,7 +207,7 @@ final class SetupCommand extends Subcommand {
                         "nothing was written: there is no terminal to confirm on; --yes writes without confirmation")) {
             files.write(services()).forEach(out()::println);
         } else {
-            out().println("nothing was written");
+            out().println("nothing was written" + (join == null ? "" : ", but the token is used up"));
             return ExitCode.DONE;
         }
         if (isForThisHost()) {
@@ -246,21 +248,12 @@ final class SetupCommand extends Subcommand {
     private int switchOver(Path file) {
         refuseIf(shared && peers.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");
         refuseIf(
-                hasOptionsOtherThan("from|peer|shared") || peers.size() > 1,
-                "--from takes the services from its file, and accepts only one --peer and --shared: leave the other options out");
-        Import imported = Switchover.read(services(), file, Optional.empty());
-        imported.remarks().forEach(out()::println);
-        out().flush();
-        if (imported.breaks()) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "nothing was written, because something would break: remove those lines from a copy of " + file
-                            + ", or edit the output of 'weir import' by hand");
-        }
-        Switchover switchover = new Switchover(services(), imported, etc);
+                hasOptionsOtherThan("from|peer|shared|source-address") || peers.size() > 1,
+                "--from takes the services from its file, and accepts only one --peer, --shared and --source-address: leave the other options out");
+        Switchover switchover = new Switchover(services(), Switchover.readIntact(services(), file, out()), etc);
         Optional<IpAddress> peer =
                 SetupQuestions.addresses("--peer", peers).stream().findFirst();
-        SetupFiles files = switchover.files(peer, shared);
+        SetupFiles files = switchover.files(peer, shared, SetupQuestions.addresses("--source-address", sources));
         files.requireValid(services());
         return write(files, switchover.steps(peer, shared));
     }

@@ -189,7 +189,16 @@ public final class SetupFiles {
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }
+        List<IpAddress> defaultSources = desired.settings().sourceAddresses();
         for (Proxy proxy : desired.proxies()) {
+            if (replacedProgram.isPresent()
+                    && !proxy.sourceAddresses(desired.settings()).containsAll(defaultSources)) {
+                warnings.add("warning: --source-address does not apply to " + proxy.name()
+                        + (proxy.translatesSource()
+                                ? ", which has its own :source-addresses: remove them from "
+                                        + drafts.getFirst().path()
+                                : ", which does not use full NAT"));
+            }
             Stream.concat(proxy.listen().addresses().stream(), proxy.sourceAddresses(desired.settings()).stream())
                     .filter(fixedAddresses::contains)
                     .distinct()

@@ -10,6 +10,7 @@ import io.weir.config.importer.Import.VrrpFile;
 import io.weir.config.setup.Network;
 import io.weir.model.Cluster;
 import io.weir.model.IpAddress;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -48,17 +49,44 @@ public final class Switchover {
         }
     }
 
+    /** Imports a file and prints the importer's remarks. Throws {@link CommandFailure} if a service would break. */
+    public static Import readIntact(CommandServices services, Path file, PrintWriter out) {
+        Import imported = read(services, file, Optional.empty());
+        imported.remarks().forEach(out::println);
+        out.flush();
+        if (imported.breaks()) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "nothing was written, because something would break: remove those lines from a copy of " + file
+                            + ", or edit the output of 'weir import' by hand");
+        }
+        return imported;
+    }
+
     private static Import.Host host(CommandServices services) {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    /** Creates Weir's files from the old load balancer's configuration. With a peer, they also set up a cluster. */
-    public SetupFiles files(Optional<IpAddress> peer, boolean isShared) {
+    /**
+     * Creates Weir's files from the old load balancer's configuration. With a peer, they also set up a cluster.
+     *
+     * @param sources the default source addresses for full NAT. A host that joins gets them with the other settings
+     */
+    public SetupFiles files(Optional<IpAddress> peer, boolean isShared, List<IpAddress> sources) {
+        sources.forEach(source -> requireMovable(source, peer));
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("dns-cache-path", "\"/var/lib/weir/dns\"");
         settings.put("access-log", "{:enabled false :path \"/var/log/weir/access.log\"}");
         settings.put("admin-api", "{:enabled true :api-key-file \"/etc/weir/api-key\"}");
         vrrp.flatMap(VrrpFile::notifyFifo).ifPresent(fifo -> settings.put("vrrp-notify-fifo", fifo));
+        if (!sources.isEmpty()) {
+            settings.put(
+                    "source-addresses",
+                    sources.stream()
+                            .distinct()
+                            .map(IpAddress::toString)
+                            .collect(Collectors.joining("\" \"", "[\"", "\"]")));
+        }
         if (isShared) {
             settings.put("revisions", "true");
         }
@@ -73,6 +101,28 @@ public final class Switchover {
                 peer.filter(_ -> isShared && vrrp.isPresent())
                         .map(this::fixedAddresses)
                         .orElse(List.of()));
+    }
+
+    /** Refuses a source address that neither keepalived nor its {@code weir-vips} script can move with the VIPs. */
+    private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
+        if (vrrp.filter(file -> file.addresses().contains(source)).isPresent()) {
+            return;
+        }
+        CommandFailure.refuseIf(
+                vrrp.filter(file -> !file.addresses().isEmpty())
+                        .flatMap(VrrpFile::notifyFifo)
+                        .isEmpty(),
+                "--source-address: nothing would add " + source
+                        + " to this host: add it to a virtual_ipaddress block in keepalived.conf first");
+        List<Network.Held> subnets = network.addresses().stream()
+                .filter(held -> held.hasNeighbours() && held.network().contains(source))
+                .toList();
+        CommandFailure.refuseIf(
+                subnets.isEmpty()
+                        || peer.equals(Optional.of(source))
+                        || subnets.stream().anyMatch(held -> held.address().equals(source)),
+                "--source-address: " + source
+                        + " cannot move with the VIPs: name a free address in this host's subnet towards the servers");
     }
 
     /**
@@ -122,7 +172,7 @@ public final class Switchover {
                 ? steps(
                         "When Weir runs here, 'weir cluster invite' prints the command for the other host. Add --from FILE to it.")
                 : steps(
-                        "Give the other host the key, and set it up in the same way with this one as its --peer:",
+                        "Give the other host the key, and set it up with the same options, but with this one as its --peer:",
                         "  scp -p " + etc.resolve("weir/keyring") + " root@"
                                 + peer.get().beforePort() + ":/etc/weir/");
     }

@@ -157,7 +157,7 @@ record InterfacePlacement(
         Family family = request.backendFamily(vip);
         request.targets(family)
                 .filter(_ -> request.sources().stream().noneMatch(source -> source.family() == family))
-                .filter(target -> !network.interfaceTo(target)
+                .filter(target -> !interfaceOf(target, network)
                         .equals(request.vipForBackends(vip).map(clients::get)))
                 .findFirst()
                 .ifPresent(target -> {
@@ -165,6 +165,15 @@ record InterfacePlacement(
                             "a pair needs an address that moves with the VIP and that " + target.scopedAddress()
                                     + " can answer: name a free one of its network with --source-address");
                 });
+    }
+
+    /** Returns the interface towards a backend. For a backend on this host, that is the interface with its address. */
+    private static Optional<String> interfaceOf(Endpoint target, Network network) {
+        return network.addresses().stream()
+                .filter(held -> held.address().equals(target.address()))
+                .map(Held::interfaceName)
+                .findFirst()
+                .or(() -> network.interfaceTo(target));
     }
 
     /** Refuses the network and broadcast addresses of an IPv4 network, except in a /31 (RFC 3021). */
@@ -195,10 +204,15 @@ record InterfacePlacement(
     private static void requireBackend(Endpoint target, SetupRequest request, Network network) {
         if (!isHere(target, network)) {
             requireRoute(target, network);
-        } else if (request.peer().isPresent()) {
+        } else if (request.peer().isPresent() && target.address().isLoopback()) {
             throw new SetupException(
-                    "the backend " + target.address()
-                            + " is this host, and would fail with it: a pair needs backends on other hosts",
+                    "the other load balancer cannot reach the backend " + target.address()
+                            + ": name this host's own address with --target",
+                    Part.TARGETS,
+                    Part.PEER);
+        } else if (request.peer().isPresent() && !request.allowsNodesAsBackends()) {
+            throw new SetupException(
+                    "the backend " + target.address() + " is this host: " + RequestConflicts.NODES_AS_BACKENDS,
                     Part.TARGETS,
                     Part.PEER);
         }

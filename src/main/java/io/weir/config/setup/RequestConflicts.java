@@ -11,6 +11,9 @@ import java.util.Optional;
 /** Checks that the options of a setup request are consistent with each other, without examining the host. */
 final class RequestConflicts {
 
+    static final String NODES_AS_BACKENDS =
+            "setup accepts load balancers as backends only with --mode full-nat and without --bgp";
+
     private RequestConflicts() {}
 
     /** Throws a {@link SetupException} that describes the first conflict in the request and how to fix it. */
@@ -64,8 +67,8 @@ final class RequestConflicts {
                     Part.GATEWAYS);
             refuseShared(
                     peer,
-                    targets,
-                    "a backend: --peer is the other load balancer's own address",
+                    request.allowsNodesAsBackends() ? List.of() : targets,
+                    "a backend and the other load balancer (--peer): " + NODES_AS_BACKENDS,
                     Part.PEER,
                     Part.TARGETS);
         });

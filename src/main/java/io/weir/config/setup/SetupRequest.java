@@ -82,6 +82,14 @@ public record SetupRequest(
     }
 
     /**
+     * Whether the two load balancers may also be backends. Only full NAT works with the generated files alone: NAT needs
+     * a route for the backup's replies, and direct server return needs the VIP on the backup.
+     */
+    boolean allowsNodesAsBackends() {
+        return isPair() && mode == Mode.FULL_NAT;
+    }
+
+    /**
      * Returns the address family of a VIP's backends. Normally this is the VIP's own family. In full NAT, it is the
      * other family if all backends belong to the other family.
      */

@@ -5,6 +5,7 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Mode;
 import io.weir.model.Outage;
@@ -14,6 +15,7 @@ import io.weir.model.Settings;
 import io.weir.node.host.Obstacles.Service;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -50,12 +52,15 @@ public final class HostObstacles {
 
     /** Warns if clients can bypass Weir, if some clients cannot be served, or if a failover would break connections. */
     private List<Finding> risks() {
+        return risks(HeldVips::moving);
+    }
+
+    private List<Finding> risks(Supplier<Optional<Set<IpAddress>>> moving) {
         List<Finding> exposed = settings.guards().protectTargets()
                 ? List.of()
                 : host.exposedTargets().of(routed(), paths).stream().toList();
         return concat(
-                exposed,
-                checkSources((sources, served) -> sources.risks(served.proxy(), served.targets(), HeldVips::moving)));
+                exposed, checkSources((sources, served) -> sources.risks(served.proxy(), served.targets(), moving)));
     }
 
     private List<Finding> checkSources(BiFunction<SourceObstacles, Served, Stream<Finding>> check) {
@@ -93,9 +98,15 @@ public final class HostObstacles {
                         .orElse(true);
     }
 
-    /** Returns only the warnings of {@link #beforeStart}. */
+    /**
+     * Returns only the warnings of {@link #beforeStart}, for {@code weir setup --from}. keepalived still runs its old
+     * file at that time, so the source addresses in the settings count as moving: the new file will move them.
+     */
     public static List<String> exposures(Desired desired) {
-        return Finding.texts(fixed(desired).risks());
+        return Finding.texts(fixed(desired)
+                .risks(() -> HeldVips.moving()
+                        .map(old -> Stream.concat(old.stream(), desired.settings().sourceAddresses().stream())
+                                .collect(Collectors.toSet()))));
     }
 
     /** Finds host settings that block traffic, given the interfaces that run Weir. Does not resolve host names. */

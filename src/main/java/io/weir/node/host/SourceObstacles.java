@@ -166,7 +166,7 @@ record SourceObstacles(
                         && isLeftBehindInFailover(use, targets, moving.get()))
                 .map(
                         use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
-                                + " does not move with the VIP, so its connections end at a failover: choose a free address in the subnet of the interface that leads to the servers, and put it in :source-addresses. After 'weir setup --shared', the address moves automatically; otherwise add it to keepalived.conf too");
+                                + " does not move with the VIP, so its connections end at a failover: choose a free address in the subnet of the interface that leads to the servers, and pass it to 'weir setup' as --source-address. Or put it in :source-addresses, and also in keepalived.conf unless that file runs weir-vips");
         return Stream.of(fixed, routed, repliesLeaveHost(proxy, targets), missingHairpin(proxy, targets).stream())
                 .flatMap(lines -> lines.map(Finding::warning));
     }

@@ -90,15 +90,15 @@ class SetupCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"10.0.0.251", "127.0.0.1"})
-    void the_load_balancer_host_can_be_a_backend_only_if_it_has_no_failover_peer(String own) {
+    @CsvSource({"10.0.0.251, only with --mode full-nat", "127.0.0.1, cannot reach the backend"})
+    void in_nat_mode_this_host_can_be_a_backend_only_if_it_has_no_peer(String own, String error) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
         assertThat(answer(
                         "y", "--vip", "192.0.2.80", "--target", own, "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isEqualTo(ExitCode.USAGE);
-        assertThat(err.toString()).contains("would fail with it");
+        assertThat(err.toString()).contains(error);
     }
 
     @Test
@@ -123,6 +123,20 @@ class SetupCommandTest {
         assertThat(out.toString())
                 .contains("+++ " + etc.resolve("weir/weir.edn"), "+   :listen {:interfaces [\"eth0\"]");
         assertThat(services.written).isEmpty();
+    }
+
+    @Test
+    void a_join_that_writes_nothing_says_that_the_token_is_used_up() {
+        assertThat(setup("--dry-run")).isZero();
+        assertThat(out.toString()).doesNotContain("token");
+
+        services.welcome = Optional.of("key\0{:proxies []}");
+        assertThat(answer("n", "--join", "10.0.0.252", "--token", "00")).isZero();
+        assertThat(out.toString()).endsWith("nothing was written, but the token is used up\n");
+        assertThat(answer("", "--join", "10.0.0.252", "--token", "00", "--dry-run"))
+                .isZero();
+        assertThat(out.toString())
+                .endsWith("has used up the token: run 'weir cluster invite' again before you join.\n");
     }
 
     @Test
