@@ -45,8 +45,8 @@ static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, 
 }
 
 /*
- * Whether any peer has ever connected to replicate its flows. The first peer's name is stored at index 1 of the map
- * "shadow_owners" and is never erased, so it is enough to check that element.
+ * Whether any peer has connected to replicate its flows since the maps were created. The first peer's name is stored at
+ * index 1 of the map "shadow_owners" and is never erased, so it is enough to check that element.
  */
 static __always_inline bool has_had_peer(void)
 {

@@ -11,9 +11,12 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Test cases in which a connection's packets reach this node before a peer has replicated the connection. */
 final class LateReplicaRows {
@@ -24,6 +27,19 @@ final class LateReplicaRows {
     private LateReplicaRows() {}
 
     static List<Row> all() {
+        return Stream.of(
+                        delays(),
+                        withAndWithoutPeer("full NAT", FullNatRows::fullNat),
+                        withAndWithoutPeer("SNI routes", Story::routeByName),
+                        withAndWithoutPeer("a PROXY header in NAT", story -> story.forwardBy(Modes.of(Flag.PROXY_V2))),
+                        withAndWithoutPeer(
+                                "a PROXY header in full NAT",
+                                story -> story.forwardBy(Modes.of(Flag.FULL_NAT, Flag.PROXY_V1))))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private static List<Row> delays() {
         return List.of(
                 Row.of("a full NAT connection continues if its replica arrives after its first packets", story -> {
                             Translated connection = FullNatRows.fullNat(story);
@@ -52,23 +68,36 @@ final class LateReplicaRows {
                             joinCluster(story, 0);
                             story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
                         })
+                        .counting(CONNECTION_UNKNOWN));
+    }
+
+    /** Returns the cases with and without a peer, for a kind of listener that cannot adopt unknown connections. */
+    private static List<Row> withAndWithoutPeer(String listener, Consumer<Story> configure) {
+        return List.of(
+                Row.of(
+                                "with " + listener
+                                        + ", a node that never had a peer resets an unknown connection at once",
+                                story -> {
+                                    Packet data = story.tcp(Role.CLIENT, Role.VIP, ACK);
+                                    configure.accept(story);
+                                    enableReplication(story, 2);
+                                    withoutPeers(
+                                            story,
+                                            () -> story.client(data)
+                                                    .answered(CONNECTION_UNKNOWN, Translated.reset(data)));
+                                })
                         .counting(CONNECTION_UNKNOWN),
-                Row.of("a node that has never had a peer resets an unknown connection at once", story -> {
-                            Packet data = FullNatRows.fullNat(story).request(ACK);
-                            enableReplication(story, 2);
-                            withoutPeers(
-                                    story,
-                                    () -> story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data)));
-                        })
-                        .counting(CONNECTION_UNKNOWN),
-                Row.of("an unknown connection to a listener with SNI routes also waits for its replica", story -> {
-                            Packet data = story.tcp(Role.CLIENT, Role.VIP, ACK);
-                            story.routeByName();
-                            joinCluster(story, 2);
-                            story.client(data).dropped(FLOW_PENDING);
-                            ageMarks(story, 1);
-                            story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
-                        })
+                Row.of(
+                                "with " + listener
+                                        + ", a node with a peer waits for the replica of an unknown connection",
+                                story -> {
+                                    Packet data = story.tcp(Role.CLIENT, Role.VIP, ACK);
+                                    configure.accept(story);
+                                    joinCluster(story, 2);
+                                    story.client(data).dropped(FLOW_PENDING);
+                                    ageMarks(story, 1);
+                                    story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
+                                })
                         .counting(FLOW_PENDING, CONNECTION_UNKNOWN));
     }
 
