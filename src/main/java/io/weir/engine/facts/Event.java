@@ -168,7 +168,12 @@ public sealed interface Event {
      * several facts of one type wait in the queue, they are merged into one.
      */
     sealed interface Fact extends Event {
-        /** Merges this event with an older queued event of the same type. By default, the older event is discarded. */
+        /**
+         * Merges this event with an older queued event of the same type. By default, the older event is discarded.
+         *
+         * <p>The merge must be associative: {@code c.after(b.after(a))} must have the same effect as {@code
+         * c.after(b).after(a)}. The engine's queue keeps the order of facts, but merges neighbours in any grouping.
+         */
         default Fact after(Fact earlier) {
             return this;
         }

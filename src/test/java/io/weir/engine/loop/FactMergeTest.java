@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.facts.ClusterUpdate;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Event.Fact;
+import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HealthTrack.Status;
+import io.weir.policy.HybridTime;
+import io.weir.policy.SharedFact;
+import io.weir.testing.Seed;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the property of {@link Fact#after} on which {@link Mailbox} relies. */
+class FactMergeTest {
+
+    private static final NodeId NODE = new NodeId("lb-1");
+    private static final Function<NodeId, String> NODE_NAMES = NodeId::name;
+    private static final List<String> HOSTS = List.of("a.example", "b.example");
+    private static final List<Endpoint> ENDPOINTS = List.of(Endpoint.of("10.0.0.1", 80), Endpoint.of("10.0.0.2", 80));
+    private static final List<ProxyTarget> TARGETS =
+            ENDPOINTS.stream().map(endpoint -> new ProxyTarget("web", endpoint)).toList();
+
+    @Test
+    void merging_facts_is_associative() {
+        Seed.times(400, random -> {
+            List<Fact> first = facts(random);
+            List<Fact> second = facts(random);
+            List<Fact> third = facts(random);
+            for (int type = 0; type < first.size(); type++) {
+                Fact a = first.get(type);
+                Fact b = second.get(type);
+                Fact c = third.get(type);
+                assertThat(c.after(b).after(a)).isEqualTo(c.after(b.after(a)));
+            }
+        });
+    }
+
+    /** Returns one random fact of each type that overrides {@link Fact#after}. */
+    private static List<Fact> facts(Random random) {
+        IntFunction<List<IpAddress>> addresses = n -> List.of(IpAddress.parse("10.0.0." + n));
+        return List.of(
+                new Event.NamesResolved(some(random, HOSTS, addresses), some(random, HOSTS, addresses)),
+                new Event.ReplicasStored(some(random, ENDPOINTS, n -> n).keySet()),
+                new Event.HealthChanged(
+                        some(random, TARGETS, n -> Optional.of(new Checked(Status.UNHEALTHY, "error " + n)))),
+                new Event.ChecksFailed(some(random, TARGETS, n -> (long) n)),
+                new ClusterUpdate(
+                        NODE,
+                        some(random, TARGETS, n -> new SharedFact.Health(true, "", false, false, time(n))),
+                        some(random, TARGETS, n -> new SharedFact.Circuit(n, true, false, "", time(n))),
+                        some(
+                                random,
+                                TARGETS,
+                                n -> new SharedFact.Drain(time(n), Duration.ofSeconds(30), Optional.empty())),
+                        some(random, TARGETS, n -> new SharedFact.Forced(Optional.of(true), time(n))),
+                        some(random, TARGETS, n -> new ClusterUpdate.PeersCounted(time(n), Map.of())),
+                        Map.of(),
+                        Optional.of(Set.of(new NodeId("lb-" + random.nextInt(9))))
+                                .filter(_ -> random.nextBoolean()),
+                        Stream.of(SharedFact.Kind.values())
+                                .filter(_ -> random.nextInt(3) == 0)
+                                .collect(Collectors.toSet()),
+                        NODE_NAMES));
+    }
+
+    /** Maps a random subset of the keys to values that are made from random numbers. */
+    private static <K, V> Map<K, V> some(Random random, List<K> keys, IntFunction<V> value) {
+        Map<K, V> map = new HashMap<>();
+        for (K key : keys) {
+            if (random.nextBoolean()) {
+                map.put(key, value.apply(random.nextInt(1, 100)));
+            }
+        }
+        return map;
+    }
+
+    private static HybridTime time(int millis) {
+        return new HybridTime(millis, 0, NODE);
+    }
+}
