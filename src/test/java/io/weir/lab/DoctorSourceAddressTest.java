@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.cli.doctor.BackendChecks;
 import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
+import io.weir.linux.files.LineFile;
 import io.weir.model.Desired;
 import io.weir.node.host.Finding;
+import io.weir.node.host.RuntimeFile;
 import io.weir.testing.LabTest;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -142,6 +145,34 @@ class DoctorSourceAddressTest {
 
         lab.write("hook.moved", "");
         Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
+    }
+
+    @Test
+    void a_source_address_is_not_tested_if_the_file_of_routed_addresses_is_missing_damaged_or_newer()
+            throws IOException {
+        reject("ip saddr " + SOURCE);
+        // Only the doctor's configuration has a hook, so that the node does not rewrite the file.
+        String proxy = proxy("web", ":port 80", SOURCE);
+        run(proxy, "");
+        desired = ConfigFile.parse(
+                configuration(proxy, ":commands {\"cloud\" [\"/bin/true\"]} :address-hook \"cloud\""), "weir.edn");
+        LineFile file = RuntimeFile.ROUTED.of(weir.pins());
+        Await.until("the hook of an earlier test has ended", () -> !Files.exists(file.path()));
+        Finding accepted = Finding.good("the backend 10.0.0.1:80 of web accepts connections");
+        try {
+            assertThat(findings()).as("missing").containsExactly(accepted);
+            for (String text : List.of("", SOURCE, "version 2\n" + SOURCE, "version 1\n" + SOURCE + "\n10.0.")) {
+                file.write(text.lines().toList());
+                assertThat(findings()).as(text).containsExactly(accepted);
+            }
+            Files.write(file.path(), new byte[] {-1, 0, -2});
+            assertThat(findings()).as("binary").containsExactly(accepted);
+
+            file.write(List.of("version 1", SOURCE));
+            assertThat(alarms()).singleElement().asString().contains(BLOCKED);
+        } finally {
+            file.remove();
+        }
     }
 
     private static String proxy(String name, String ports, String source) {

@@ -13,7 +13,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Reachability;
-import io.weir.node.host.RuntimeFile;
+import io.weir.node.host.RoutedAddresses;
 import io.weir.node.host.SourceUses;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -75,10 +75,9 @@ final class SourceAddressChecks {
         try (RoutingTable routes = new RoutingTable()) {
             return routes.isOwn(source.bytes())
                     && (desired.settings().addressHook().isEmpty()
-                            || RuntimeFile.ROUTED
-                                    .of(desired.settings().pinPath())
-                                    .lines()
-                                    .contains(source.toString()));
+                            || new RoutedAddresses(desired.settings().pinPath())
+                                    .read()
+                                    .contains(source));
         }
     }
 

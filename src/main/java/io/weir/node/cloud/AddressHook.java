@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.cloud;
 
-import io.weir.linux.files.LineFile;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.node.cloud.HookSchedule.Call;
-import io.weir.node.host.RuntimeFile;
+import io.weir.node.host.RoutedAddresses;
 import io.weir.probe.ProcessReaper;
 import io.weir.probe.Program;
 import java.io.IOException;
@@ -29,7 +28,7 @@ public final class AddressHook {
 
     private final Supplier<Optional<Desired>> configuration;
     private final MasterAddresses owned;
-    private final LineFile routed;
+    private final RoutedAddresses routed;
     private Optional<Job> current = Optional.empty();
     private HookSchedule schedule = new HookSchedule(now());
     private volatile Optional<String> failure = Optional.empty();
@@ -52,7 +51,7 @@ public final class AddressHook {
     public AddressHook(Supplier<Optional<Desired>> configuration, MasterAddresses owned, Path pinPath) {
         this.configuration = configuration;
         this.owned = owned;
-        this.routed = RuntimeFile.ROUTED.of(pinPath);
+        this.routed = new RoutedAddresses(pinPath);
     }
 
     /** Returns an error message while the hook is failing, and empty otherwise. */
@@ -67,7 +66,7 @@ public final class AddressHook {
             current = wanted;
             schedule = new HookSchedule(now());
             failure = Optional.empty();
-            recordRouted(List.of());
+            routed.write(List.of());
         }
         Optional<Call> call = schedule.due(now());
         if (wanted.isEmpty() || call.isEmpty()) {
@@ -79,16 +78,12 @@ public final class AddressHook {
             LOG.info("address hook {}: take {}", job.name(), job.addressesText());
         }
         boolean isSuccess = run(job, call.get());
-        recordRouted(isSuccess && call.get() == Call.STATUS ? job.addresses() : List.of());
+        routed.write(isSuccess && call.get() == Call.STATUS ? job.addresses() : List.of());
         // The message omits the command's arguments, because they may be secret.
         failure = schedule.failure()
                 .map(why -> "the address hook " + job.name() + " cannot confirm that the network routes "
                         + job.addressesText() + " to this host: " + why
                         + "; check the hook's credentials and permissions, and that the provider's API is reachable");
-    }
-
-    private void recordRouted(List<String> addresses) {
-        routed.update(addresses, "'weir doctor' does not know which source addresses to test");
     }
 
     private Optional<Job> wanted() {

@@ -23,7 +23,7 @@ public enum RuntimeFile {
     ROLES("vips-%1$d", OwnFiles.FOR_ALL, 1),
     /** The VIPs that the node has seen on this host. */
     HELD_VIPS("held-%1$d", OwnFiles.FOR_ALL, 4),
-    /** The addresses that the network routes to this host, according to the last call of the address hook. */
+    /** The addresses that the network routes to this host. See {@link RoutedAddresses}. */
     ROUTED("routed-%1$08x", OwnFiles.FOR_ALL, 4),
     /** The configuration's problems, one per line. {@code weir doctor} reads them here instead of from the API. */
     CONFIG_PROBLEMS("config-%1$d", OwnFiles.FOR_GROUP, 1),

@@ -11,6 +11,7 @@
  * <li>{@code /run/weir}: readiness, locks, keepalived's FIFO, the original values of kernel settings, the health of
  *     targets, and each node's configuration path and API address. The directory must be kept when the process stops.
  * <li>{@code /run/weir/vips/}: the addresses that {@code weir-vips} adds on the master.
+ * <li>{@code /run/weir/routed-*}: the addresses that the address hook has confirmed; see {@code RoutedAddresses}.
  * <li>{@code /var/lib/weir/node-id}: the node's id in the cluster.
  * <li>{@code /var/lib/weir/standby}: exists while the node is in standby.
  * <li>{@code /var/lib/weir/revisions/}: the revisions of the shared configuration.

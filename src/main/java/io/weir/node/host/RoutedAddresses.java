@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import io.weir.linux.files.LineFile;
+import io.weir.model.IpAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A file that lists the addresses that the network routes to this host, according to the last call of the address hook.
+ * {@code weir doctor} reads the file. The first line is the version, and each other line is one address.
+ */
+public final class RoutedAddresses {
+
+    private static final String VERSION = "version 1";
+
+    private final LineFile file;
+
+    public RoutedAddresses(Path pinPath) {
+        this.file = RuntimeFile.ROUTED.of(pinPath);
+    }
+
+    /** Returns no addresses if the file is missing, damaged or of a later version. */
+    public List<IpAddress> read() {
+        List<String> lines = file.lines();
+        if (lines.indexOf(VERSION) != 0) {
+            return List.of();
+        }
+        try {
+            return lines.stream().skip(1).map(IpAddress::parse).toList();
+        } catch (IllegalArgumentException damaged) {
+            return List.of();
+        }
+    }
+
+    /** Replaces the list. An empty list removes the file. */
+    public void write(List<String> addresses) {
+        if (addresses.isEmpty()) {
+            file.remove();
+        } else {
+            file.update(
+                    Stream.concat(Stream.of(VERSION), addresses.stream()).toList(),
+                    "'weir doctor' does not know which source addresses to test");
+        }
+    }
+}
