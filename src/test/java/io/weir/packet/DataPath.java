@@ -1,13 +1,10 @@
 package io.weir.packet;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.KernelInspection;
 import io.weir.dataplane.flows.ShadowTable;
@@ -15,7 +12,6 @@ import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.bpf.Cpus;
 import io.weir.linux.bpf.TestRun;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -26,13 +22,9 @@ import io.weir.stats.diagnosis.Question;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -69,11 +61,10 @@ public final class DataPath implements AutoCloseable {
     private final int connections;
     private final Installation installation;
     private final DataPathTables tables;
+    private final CounterReader counters;
     private final FlowCommands shadowCommands;
     private final ShadowTable shadows;
     private final boolean checksumComplete;
-    private final MemorySegment[] rawCounts = new MemorySegment[TargetArrays.COUNT];
-    private final SortedMap<Integer, Map<Counters.Count, Long>> targetCounts = new TreeMap<>();
     private int room;
     private Hellos hellos;
     private boolean poisoned;
@@ -84,8 +75,6 @@ public final class DataPath implements AutoCloseable {
     private byte[] lastContext = {};
     // The counters as read after the last packet, or null if they may have changed since.
     private Counters last;
-    private long knownCount;
-    private Map<String, Long> known = Map.of();
 
     /** Creates a data path whose empty flow tables have room for the given number of connections. */
     public DataPath(Surroundings surroundings, int room) {
@@ -94,6 +83,7 @@ public final class DataPath implements AutoCloseable {
         this.objects = SpareObjects.take(connections);
         this.installation = new Installation(objects, surroundings);
         this.tables = new DataPathTables(objects);
+        this.counters = new CounterReader(objects, tables);
         this.shadowCommands = new FlowCommands(objects);
         this.shadows = ShadowTables.of(
                 objects,
@@ -356,92 +346,12 @@ public final class DataPath implements AutoCloseable {
     }
 
     public Counters counters() {
-        Map<Reason, Long> reasons = new EnumMap<>(Reason.class);
-        BpfMap verdicts = objects.map(MapShape.VERDICTS);
-        Reason[] all = Reason.values();
-        verdicts.forEach((key, value) -> {
-            long sum = sum(value, verdicts.cpuStride());
-            if (sum != 0) {
-                reasons.put(all[key.get(JAVA_INT, 0)], sum);
-            }
-        });
-        Map<Integer, Map<Counters.Count, Long>> targets = targetCounters();
-        return new Counters(reasons, targets, connections(targets), tables.flowCount());
-    }
-
-    /** Reads the counters of all targets. A packet changes few of them, so only the changed ones are decoded again. */
-    private Map<Integer, Map<Counters.Count, Long>> targetCounters() {
-        BpfMap map = objects.map(MapShape.TARGET_COUNTERS);
-        TargetArrays.read(map, (value, target) -> {
-            if (rawCounts[target] == null || value.mismatch(rawCounts[target]) >= 0) {
-                rawCounts[target] = MemorySegment.ofArray(value.toArray(JAVA_LONG));
-                Map<Counters.Count, Long> counts = counts(value, map.cpuStride());
-                targetCounts.compute(target, (_, _) -> counts.isEmpty() ? null : Collections.unmodifiableMap(counts));
-            }
-        });
-        return new TreeMap<>(targetCounts);
-    }
-
-    private static Map<Counters.Count, Long> counts(MemorySegment value, int stride) {
-        Map<Counters.Count, Long> counts = new EnumMap<>(Counters.Count.class);
-        for (Counters.Count count : Counters.Count.values()) {
-            long sum = 0;
-            for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                sum += count.field().get(value.asSlice((long) cpu * stride), count.index());
-            }
-            if (sum != 0) {
-                counts.put(count, sum);
-            }
-        }
-        return counts;
-    }
-
-    /**
-     * Returns the number of connections opened so far, by proxy and target. Reading these counts from their BPF map is
-     * slow, so they are cached until the total of the connection counters in {@code targets} changes.
-     */
-    private Map<String, Long> connections(Map<Integer, Map<Counters.Count, Long>> targets) {
-        long count = targets.values().stream()
-                .mapToLong(counts -> counts.getOrDefault(Counters.Count.CONNECTIONS, 0L))
-                .sum();
-        if (count != knownCount) {
-            knownCount = count;
-            known = readConnections();
-        }
-        return known;
+        return counters.read();
     }
 
     /** The number of active flows from a proxy to a target. */
     public long active(int proxy, int target) {
-        BpfMap map = objects.map(MapShape.CONNECTIONS);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = TargetAbi.ConnectionKey.LAYOUT.allocate(arena);
-            TargetAbi.ConnectionKey.PROXY.set(key, proxy);
-            TargetAbi.ConnectionKey.TARGET.set(key, target);
-            MemorySegment value = arena.allocate(map.valueSize(), 8);
-            long active = 0;
-            for (int cpu = 0; map.lookup(key, value) && cpu < Cpus.possible(); cpu++) {
-                active += TargetAbi.ConnectionCounts.ACTIVE.get(value.asSlice((long) cpu * map.cpuStride()));
-            }
-            return active;
-        }
-    }
-
-    private Map<String, Long> readConnections() {
-        BpfMap map = objects.map(MapShape.CONNECTIONS);
-        Map<String, Long> connections = new TreeMap<>();
-        map.forEach((key, value) -> connections.put(
-                TargetAbi.ConnectionKey.PROXY.get(key) + " to " + TargetAbi.ConnectionKey.TARGET.get(key),
-                sum(value, map.cpuStride())));
-        return connections;
-    }
-
-    private static long sum(MemorySegment value, int stride) {
-        long sum = 0;
-        for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-            sum += value.get(JAVA_LONG, (long) cpu * stride);
-        }
-        return sum;
+        return counters.active(proxy, target);
     }
 
     private void fillScratch() {
@@ -465,19 +375,6 @@ public final class DataPath implements AutoCloseable {
             return true;
         } catch (KernelException unknown) {
             return false;
-        }
-    }
-
-    static void deleteAll(BpfMap map) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = arena.allocate(map.keySize(), 8);
-            MemorySegment next = arena.allocate(map.keySize(), 8);
-            boolean more = map.nextKey(MemorySegment.NULL, next);
-            while (more) {
-                // Find the next key before deleting, or the kernel would search all buckets from the start again.
-                more = map.nextKey(key.copyFrom(next), next);
-                map.delete(key);
-            }
         }
     }
 

@@ -4,7 +4,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 
-import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
@@ -22,23 +21,16 @@ import io.weir.linux.bpf.Cpus;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.linux.bpf.TestRun;
 import io.weir.model.ControlPlane.RateLimits;
-import io.weir.model.IpAddress;
-import io.weir.model.IpAddress.Family;
 import io.weir.testing.Clang;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** Reads, ages and clears the tables of the data path. */
 public final class DataPathTables implements AutoCloseable {
-
-    /** The bit in {@code flow.answered} that is set once the PROXY header was sent. */
-    private static final int ANSWERED_HEADER = 8;
 
     private static final byte[] CLOCK = Clang.object("""
             #include <linux/bpf.h>
@@ -49,8 +41,6 @@ public final class DataPathTables implements AutoCloseable {
             }
             char weir_license[] SEC("license") = "GPL";
             """);
-
-    private static final int SHADOWED = Tables.State.SHADOWED.ordinal();
 
     /** The minimum number of buckets to read, because the data path may store a flow in any of 16 nearby buckets. */
     private static final int NEIGHBOURS = 16;
@@ -84,7 +74,7 @@ public final class DataPathTables implements AutoCloseable {
      */
     void limitTotals(int flows) {
         BpfMap map = map(MapShape.TOTALS);
-        DataPath.deleteAll(map);
+        deleteAll(map);
         MemorySegment zero = MemorySegment.ofArray(new byte[map.valueSize()]);
         for (int unused = map.info().maxEntries() - flows; unused > 0; unused--) {
             map.put(-unused, zero);
@@ -109,26 +99,10 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Reads all tables. */
     public Tables read() {
-        Map<Tables.Key, Tables.Flow> flows = new HashMap<>();
-        Map<Tables.Key, Tables.HalfOpen> halfOpen = new HashMap<>();
-        Map<Tables.Key, Tables.Totals> totals = new HashMap<>();
-        Map<Tables.PieceKey, Tables.Piece> pieces = new HashMap<>();
-        Map<Tables.Key, Tables.Shadow> shadows = new HashMap<>();
-        long now = now();
-        records(record -> {
-            int state = record.number(FlowAbi.Flow.STATE);
-            if (state == SHADOWED) {
-                if (shadows.put(record.asked(), shadow(record, now)) != null) {
-                    throw new AssertionError("a peer's flow stands twice: " + record.asked());
-                }
-            } else if (isHalfOpen(state)) {
-                readHalfOpen(record, halfOpen, now);
-            } else {
-                readConfirmed(record, flows, totals, now);
-            }
-        });
-        map(MapShape.FRAGMENTS).forEach((key, value) -> pieces.put(pieceKey(key), piece(value, now)));
-        return new Tables(flows, halfOpen, totals, pieces, shadows);
+        TablesDecoder decoder = new TablesDecoder(map(MapShape.TOTALS), now());
+        records(decoder::addFlow);
+        map(MapShape.FRAGMENTS).forEach(decoder::addFragment);
+        return decoder.tables();
     }
 
     /** The number of records in the given state. */
@@ -147,115 +121,6 @@ public final class DataPathTables implements AutoCloseable {
             }
         });
         return proxies;
-    }
-
-    /** One flow record. Its memory segments point into a copy of the flow table's bucket. */
-    private record Stored(int place, MemorySegment flow, MemorySegment addresses) {
-
-        int number(Field field) {
-            return field.getInt(flow);
-        }
-
-        Family family() {
-            return number(FlowAbi.Flow.FAMILY) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
-        }
-
-        private IpAddress address(Family family, Field word, Field whole) {
-            return family == Family.V4
-                    ? new IpAddress(Family.V4, 0, word.get(flow))
-                    : Addresses.get(whole, addresses, Family.V6);
-        }
-
-        IpAddress client() {
-            return address(family(), FlowAbi.Flow.CLIENT, FlowAbi.FlowAddresses.CLIENT);
-        }
-
-        IpAddress vip() {
-            return address(family(), FlowAbi.Flow.VIP, FlowAbi.FlowAddresses.VIP);
-        }
-
-        IpAddress target() {
-            boolean crosses = (number(FlowAbi.Flow.MODE) & FlowAbi.MODE_CROSS_FAMILY) != 0;
-            return address(
-                    crosses ? Crossing.other(family()) : family(), FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET);
-        }
-
-        /** The lookup key (addresses, ports and protocol) of the packets that the client sends. */
-        Tables.Key asked() {
-            return new Tables.Key(
-                    client(),
-                    number(FlowAbi.Flow.CLIENT_PORT),
-                    vip(),
-                    number(FlowAbi.Flow.VIP_PORT),
-                    number(FlowAbi.Flow.PROTOCOL));
-        }
-
-        /** The lookup key (addresses, ports and protocol) of the packets that the target sends. */
-        Tables.Key answered() {
-            return new Tables.Key(
-                    target(),
-                    number(FlowAbi.Flow.PORT),
-                    client(),
-                    number(FlowAbi.Flow.CLIENT_PORT),
-                    number(FlowAbi.Flow.PROTOCOL));
-        }
-    }
-
-    private static Tables.Shadow shadow(Stored record, long now) {
-        return new Tables.Shadow(
-                record.target(),
-                record.number(FlowAbi.Flow.PORT),
-                FlowRecords.proxy(record.flow()),
-                seconds(now - FlowAbi.Flow.CREATED.get(record.flow())));
-    }
-
-    /**
-     * Adds a flow that has completed its handshake to {@code flows} and {@code totals}. The flow table may hold a live
-     * flow and an ended flow (state REPLACED) with the same addresses, because ended flows are freed only later. In
-     * that case, {@code flows} gets the live flow.
-     */
-    private void readConfirmed(
-            Stored record, Map<Tables.Key, Tables.Flow> flows, Map<Tables.Key, Tables.Totals> totals, long now) {
-        boolean gone = record.number(FlowAbi.Flow.STATE) == Tables.State.REPLACED.ordinal();
-        Tables.Flow forward = flow(record, false, now);
-        if (gone) {
-            flows.putIfAbsent(record.asked(), forward);
-            return;
-        }
-        Tables.Flow other = flows.put(record.asked(), forward);
-        if ((other != null && other.state() != Tables.State.REPLACED)
-                || flows.put(record.answered(), flow(record, true, now)) != null) {
-            throw new AssertionError("a flow stands twice: " + record.asked());
-        }
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
-            map(MapShape.TOTALS).lookup(Installation.number(record.place(), arena), value);
-            for (int direction = 0; direction < 2; direction++) {
-                int recent = (int) (FlowAbi.Flow.RECENT_TOTALS.get(record.flow()) >>> 32 * direction);
-                long packets = FlowAbi.FlowTotals.PACKETS.get(value, direction) + (recent >>> 22);
-                long bytes = FlowAbi.FlowTotals.BYTES.get(value, direction) + (recent & 0x3fffff);
-                if (packets > 0) {
-                    totals.put(
-                            direction == FlowAbi.DIRECTION_FORWARD ? record.asked() : record.answered(),
-                            new Tables.Totals(packets, bytes));
-                }
-            }
-        }
-    }
-
-    private static boolean isHalfOpen(int state) {
-        return switch (Tables.State.values()[state]) {
-            case SYN_SENT,
-                    SYN_RECEIVED,
-                    PICKED_UP,
-                    PICKED_UP_FIN,
-                    UDP_NEW,
-                    UDP_ANSWERED,
-                    GUEST,
-                    GUEST_CLOSING,
-                    PER_DATAGRAM -> true;
-            default -> false;
-        };
     }
 
     /**
@@ -304,11 +169,12 @@ public final class DataPathTables implements AutoCloseable {
         limits.perTarget().ifPresent(rate -> targetLimits(fullAt -> fuller(fullAt, jiffies * rate.perSecond())));
     }
 
-    private static void age(Stored record, long jiffies) {
+    private static void age(StoredRecord record, long jiffies) {
         MemorySegment flow = record.flow();
         earlier(FlowAbi.Flow.SEEN, flow, jiffies);
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
-        if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP && !isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
+        if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP
+                && !TablesDecoder.isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
             // In a UDP flow, this field holds the time at which the target's availability was last checked.
             earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
@@ -345,7 +211,7 @@ public final class DataPathTables implements AutoCloseable {
             }
         });
         List.of(MapShape.FRAGMENTS, MapShape.SOURCE_LIMITS, MapShape.INVITATIONS, MapShape.DIRECT_CONNECTIONS)
-                .forEach(name -> DataPath.deleteAll(map(name)));
+                .forEach(name -> deleteAll(map(name)));
         try (Arena arena = Arena.ofConfined()) {
             map(MapShape.SHADOW_STATE)
                     .update(Installation.number(0, arena), FlowCommandAbi.ShadowState.LAYOUT.allocate(arena));
@@ -427,10 +293,10 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    private static void ways(int index, MemorySegment bucket, Consumer<Stored> consumer) {
+    private static void ways(int index, MemorySegment bucket, Consumer<StoredRecord> consumer) {
         for (int way = 0; way < FlowAbi.FlowBucket.FLOWS.count(); way++) {
             if (FlowAbi.Flow.STATE.get(FlowAbi.FlowBucket.FLOWS.slice(bucket, way)) != 0) {
-                consumer.accept(new Stored(
+                consumer.accept(new StoredRecord(
                         index << WAY_BITS | way,
                         FlowAbi.FlowBucket.FLOWS.slice(bucket, way),
                         FlowAbi.FlowBucket.FLOWS.slice(bucket, way | 1)));
@@ -438,79 +304,12 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    private void records(Consumer<Stored> consumer) {
+    private void records(Consumer<StoredRecord> consumer) {
         buckets((index, bucket) -> ways(index, bucket, consumer));
-    }
-
-    private static void readHalfOpen(Stored record, Map<Tables.Key, Tables.HalfOpen> into, long now) {
-        int state = record.number(FlowAbi.Flow.STATE);
-        long idle = now - FlowAbi.Flow.SEEN.get(record.flow()) & 0xffffffffL;
-        if (idle > Setup.jiffies(halfOpenSeconds(record, state)) || state == Tables.State.PER_DATAGRAM.ordinal()) {
-            // Skip expired flows. Also skip the flows of :per-datagram listeners, because their keys are not unique.
-            return;
-        }
-        boolean tcp = record.number(FlowAbi.Flow.PROTOCOL) == Transport.TCP;
-        Tables.HalfOpen value = new Tables.HalfOpen(
-                Tables.State.values()[state],
-                record.number(FlowAbi.Flow.TARGET),
-                FlowRecords.proxy(record.flow()),
-                tcp ? record.number(FlowAbi.Flow.ACKNOWLEDGMENT) : 0,
-                seconds(idle));
-        if (into.put(record.asked(), value) != null) {
-            throw new AssertionError("half open twice: " + record.asked());
-        }
-    }
-
-    private static int halfOpenSeconds(Stored record, int state) {
-        if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP) {
-            return Setup.UDP_SECONDS;
-        }
-        boolean lasts = state == Tables.State.GUEST.ordinal()
-                || (record.number(FlowAbi.Flow.ANSWERED) & (FlowAbi.ANSWERED_UNPROVEN | ANSWERED_HEADER)) != 0;
-        return lasts ? Setup.ESTABLISHED_SECONDS : Setup.SYN_SECONDS;
-    }
-
-    private static Tables.Flow flow(Stored record, boolean reply, long now) {
-        MemorySegment flow = record.flow();
-        int flags = record.number(FlowAbi.Flow.FLAGS);
-        return new Tables.Flow(
-                reply ? record.vip() : record.target(),
-                record.number(reply ? FlowAbi.Flow.VIP_PORT : FlowAbi.Flow.PORT),
-                reply,
-                Tables.State.values()[record.number(FlowAbi.Flow.STATE)],
-                record.number(FlowAbi.Flow.TARGET),
-                reply ? 0 : FlowRecords.proxy(flow),
-                reply ? flags & ~FlowAbi.FLOW_REOPENING : flags,
-                seconds(now - FlowAbi.Flow.SEEN.get(flow)),
-                seconds(now - FlowAbi.Flow.CREATED.get(flow)));
-    }
-
-    /** Converts a difference of jiffies, modulo 2^32, to whole seconds. */
-    private static int seconds(long jiffies) {
-        return (int) ((jiffies & 0xffffffffL) / Setup.HZ);
     }
 
     private static void earlier(Field field, MemorySegment struct, long jiffies) {
         field.set(struct, field.get(struct) - jiffies);
-    }
-
-    private static Tables.PieceKey pieceKey(MemorySegment key) {
-        Family family = FlowRecords.FragmentKey.FAMILY.get(key) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
-        // The four-byte field holds the IP identification in network byte order. An IPv4 identification has only 16
-        // bits, which are the upper half.
-        int identification = FlowRecords.FragmentKey.IDENTIFICATION.getInt(key);
-        return new Tables.PieceKey(
-                Addresses.get(FlowRecords.FragmentKey.SOURCE, key, family),
-                Addresses.get(FlowRecords.FragmentKey.DESTINATION, key, family),
-                family == Family.V4 ? identification >>> 16 : identification,
-                FlowRecords.FragmentKey.PROTOCOL.getInt(key));
-    }
-
-    private static Tables.Piece piece(MemorySegment value, long now) {
-        return new Tables.Piece(
-                FlowRecords.Fragment.SOURCE_PORT.getInt(value),
-                FlowRecords.Fragment.DESTINATION_PORT.getInt(value),
-                seconds(now - FlowRecords.Fragment.SEEN.get(value)));
     }
 
     private void rewrite(BpfMap map, Consumer<MemorySegment> change) {
@@ -523,6 +322,19 @@ public final class DataPathTables implements AutoCloseable {
                 map.lookup(key, value);
                 change.accept(value);
                 map.update(key, value);
+            }
+        }
+    }
+
+    static void deleteAll(BpfMap map) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = arena.allocate(map.keySize(), 8);
+            MemorySegment next = arena.allocate(map.keySize(), 8);
+            boolean more = map.nextKey(MemorySegment.NULL, next);
+            while (more) {
+                // Find the next key before deleting, or the kernel would search all buckets from the start again.
+                more = map.nextKey(key.copyFrom(next), next);
+                map.delete(key);
             }
         }
     }

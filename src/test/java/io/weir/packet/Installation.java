@@ -62,7 +62,7 @@ final class Installation implements AutoCloseable {
             links(arena);
             localMacs(arena);
             addresses(arena);
-            DataPath.deleteAll(map(MapShape.SERVER_MACS));
+            DataPathTables.deleteAll(map(MapShape.SERVER_MACS));
             targets(arena);
             groups(setup, arena);
             routes(setup, arena);
@@ -241,7 +241,7 @@ final class Installation implements AutoCloseable {
     }
 
     private void routes(Setup setup, Arena arena) {
-        DataPath.deleteAll(map(MapShape.ROUTES));
+        DataPathTables.deleteAll(map(MapShape.ROUTES));
         MemorySegment key = ServiceAbi.RouteKey.LAYOUT.allocate(arena);
         MemorySegment route = ServiceAbi.Route.LAYOUT.allocate(arena);
         for (Setup.SourceRoute wanted : setup.routes()) {
@@ -269,7 +269,7 @@ final class Installation implements AutoCloseable {
     }
 
     private void listeners(Setup setup, Arena arena) {
-        DataPath.deleteAll(map(MapShape.RANGES));
+        DataPathTables.deleteAll(map(MapShape.RANGES));
         MemorySegment key = ServiceAbi.ServiceKey.LAYOUT.allocate(arena);
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
         for (Setup.Listener listener : setup.listeners()) {

@@ -121,7 +121,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     private void access(BpfMap map, Arena arena) {
-        DataPath.deleteAll(map);
+        DataPathTables.deleteAll(map);
         access.forEach((prefix, allows) -> {
             MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
             PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96 + prefix.prefixLength());
@@ -136,7 +136,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
      * data path does not read with the new options are left as they are.
      */
     static void forget(BpfObjects objects, Pooling next) {
-        DataPath.deleteAll(objects.map(MapShape.PERSISTENCE));
+        DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));
         if (next.equals(NONE)) {
             SpareObjects.empty(objects.map(MapShape.LOADS));
         } else {

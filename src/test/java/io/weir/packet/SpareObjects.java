@@ -79,7 +79,7 @@ final class SpareObjects {
                 map.delete(Installation.number(0, arena));
             }
         } else {
-            DataPath.deleteAll(map);
+            DataPathTables.deleteAll(map);
         }
     }
 

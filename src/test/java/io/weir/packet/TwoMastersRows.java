@@ -162,7 +162,7 @@ final class TwoMastersRows {
     private static List<Row> rows(String sentence, Consumer<Link> steps, Reason... drops) {
         return Stream.of(Family.values())
                 .map(family -> Row.of(sentence + (family == Family.V4 ? " (ARP)" : " (neighbour discovery)"), story -> {
-                            DataPath.deleteAll(story.path().objects().map(MapShape.ANNOUNCEMENTS));
+                            DataPathTables.deleteAll(story.path().objects().map(MapShape.ANNOUNCEMENTS));
                             Link link = new Link(story, Side.CLIENTS);
                             link.setClustered(true);
                             steps.accept(link);
