@@ -53,7 +53,8 @@ final class Rows {
                         CrossFamilyIcmpRows.all(),
                         CrossFamilyFeatureRows.all(),
                         FragmentationRows.all(),
-                        PerDatagramRows.all())
+                        PerDatagramRows.all(),
+                        PerDatagramFeatureRows.all())
                 .flatMap(List::stream)
                 .toList();
     }
