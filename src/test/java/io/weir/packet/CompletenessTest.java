@@ -27,7 +27,7 @@ class CompletenessTest {
             Reason.REDIRECT_LOST,
             "the kernel drops it after the program has ended",
             Reason.ENDED,
-            "expiry ends connections for operators: see ExpiryTest",
+            "expiry ends connections for operators: see DeletedFlowsTest",
             Reason.FLOW_NO_MEMORY,
             "the flow table has all its memory from the start; earlier versions counted it");
 

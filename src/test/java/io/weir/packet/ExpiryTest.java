@@ -1,5 +1,10 @@
 package io.weir.packet;
 
+import static io.weir.packet.ExpiryTimer.await;
+import static io.weir.packet.ExpiryTimer.expired;
+import static io.weir.packet.ExpiryTimer.passAll;
+import static io.weir.packet.ExpiryTimer.rest;
+import static io.weir.packet.ExpiryTimer.slices;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
@@ -12,22 +17,14 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
-import io.weir.lab.Await;
-import io.weir.linux.bpf.MappedArray;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import io.weir.testing.KernelTest;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -391,122 +388,5 @@ class ExpiryTest extends SurroundedTest {
             assertThat(story.path().active(Setup.PROXY, target)).isZero();
             assertThat(story.path().active(Setup.OTHER_PROXY, target)).isZero();
         });
-    }
-
-    @ParameterizedTest
-    @EnumSource(Family.class)
-    void a_flow_deleted_by_an_operator_is_counted_as_ended_once_and_its_client_is_reset(Family family) {
-        run(family, story -> {
-            story.node(setup -> setup.withTotals().withEvents());
-            story.handshake();
-            story.answers(story.tcp(TARGET, CLIENT, ACK));
-            story.handshake(OTHER_CLIENT, VIP, TARGET);
-            Counters before = story.path().counters();
-            story.path().tables().end(story.key(CLIENT, VIP, TCP));
-            story.path().tables().end(story.key(CLIENT, VIP, TCP)); // deleting it again has no effect
-            // Flows are deleted by their client-side key, so deleting by the key of the reply direction has no effect.
-            story.path().tables().end(story.key(TARGET, CLIENT, TCP));
-            story.path().objects().startExpiry();
-            await(story, () -> story.flow(TARGET, CLIENT, TCP).isEmpty());
-            assertThat(story.flow(OTHER_CLIENT, VIP, TCP)).isPresent();
-            await(story, () -> story.path().tables().read().totals().size() == 1);
-            assertThat(story.path().counters().since(before).targets())
-                    .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            passAll(story); // run another expiry scan, which must keep the record that marks the flow as deleted
-            story.path().forgetSums(true);
-            for (int flags : new int[] {ACK, FIN | ACK}) {
-                Packet packet = story.tcp(CLIENT, VIP, flags);
-                DataPath.Passage answer = story.path().pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0);
-                assertThat(answer.verdict()).isEqualTo(Hook.Verdict.SENT);
-                assertThat(Dissector.text(answer.frame())).contains("tcp 80 > 40000 flags " + RST);
-            }
-            assertThat(story.path().counters().since(before).reasons()).containsEntry(Reason.ENDED, 2L);
-            assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
-            Packet syn = story.syn(CLIENT, VIP);
-            assertThat(story.path().pass(Hook.XDP, Side.CLIENTS, syn.frame(), 0).verdict())
-                    .isEqualTo(Hook.Verdict.SENT);
-            assertThat(story.halfOpen(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.SYN_SENT);
-        });
-    }
-
-    @ParameterizedTest
-    @EnumSource(Family.class)
-    void a_deleted_connection_is_reset_every_time_even_if_the_client_keeps_reusing_its_port(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.later(2);
-            for (int i = 0; i < 3; i++) {
-                story.answers(story.tcp(TARGET, CLIENT, RST));
-                Packet syn = story.syn(CLIENT, VIP);
-                story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
-                story.answers(story.synAck(TARGET, CLIENT));
-                Packet ack = story.tcp(CLIENT, VIP, ACK);
-                story.client(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(story.forwarded(ack));
-                story.later(2);
-                Counters before = story.path().counters();
-                assertThat(story.path().tables().end(story.key(CLIENT, VIP, TCP)))
-                        .isTrue();
-                story.path().forgetSums(true);
-                story.path().pass(Hook.XDP, Side.CLIENTS, ack.frame(), 0);
-                assertThat(story.path().counters().since(before).reasons()).containsEntry(Reason.ENDED, 1L);
-                story.path().forgetSums(false);
-                story.handshake();
-                story.later(2);
-            }
-        });
-    }
-
-    @ParameterizedTest
-    @EnumSource(Family.class)
-    void records_of_flows_deleted_by_an_operator_are_evicted_when_the_table_fills(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.path().tables().end(story.key(CLIENT, VIP, TCP));
-            story.path().objects().startExpiry();
-            await(story, () -> story.flow(TARGET, CLIENT, TCP).isEmpty());
-            assertThat(story.path().tables().flowCount()).isEqualTo(1);
-            story.node(setup -> setup.withHighWatermark(1));
-            await(story, () -> story.path().tables().flowCount() == 0);
-        });
-    }
-
-    private static void hand(Story story, Side side, Packet packet) {
-        story.path().hand(Hook.XDP, side, packet.frame(), 0);
-    }
-
-    /** Pauses expiry for the given number of seconds. */
-    private static void rest(Story story, int seconds) {
-        try (MappedArray settings =
-                story.path().objects().map(MapShape.SETTINGS).map()) {
-            long until = story.path().tables().now() + (long) seconds * Setup.HZ;
-            settings.writeInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(), (int) until);
-        }
-    }
-
-    private static void await(Story story, BooleanSupplier condition) {
-        assertThatCode(() -> Await.until("expiry has run", condition))
-                .as(() -> "expiry ran " + slices(story) + " times")
-                .doesNotThrowAnyException();
-    }
-
-    /** Waits until expiry has scanned all flows once more. */
-    static void passAll(Story story) {
-        long rounds = state(story, "rounds");
-        await(story, () -> state(story, "rounds") > rounds + 1);
-    }
-
-    private static long slices(Story story) {
-        return state(story, "slices");
-    }
-
-    private static long expired(Story story) {
-        return state(story, "expired");
-    }
-
-    private static long state(Story story, String field) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment expiry = story.path().tables().expiry(arena);
-            return NodeAbi.Expiry.LAYOUT.field(field).get(expiry);
-        }
     }
 }

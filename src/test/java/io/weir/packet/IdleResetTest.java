@@ -257,7 +257,7 @@ class IdleResetTest extends SurroundedTest {
     private static void expireAfter(Story story, double seconds) {
         story.later(seconds);
         story.path().objects().startExpiry();
-        ExpiryTest.passAll(story);
+        ExpiryTimer.passAll(story);
         story.path().rereadCounters();
     }
 
