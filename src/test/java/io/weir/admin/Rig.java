@@ -6,7 +6,6 @@ import io.weir.admin.routes.EventStreams;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.server.AdminServer;
 import io.weir.api.Connections;
-import io.weir.api.Stats;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
@@ -24,36 +23,27 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Feed;
-import io.weir.model.Flow;
 import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Outage;
-import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceUse;
-import io.weir.model.Subscription;
 import io.weir.model.Target;
 import io.weir.node.operations.EngineOperations;
-import io.weir.node.operations.IdleProbes;
-import io.weir.node.operations.NodeStats;
 import io.weir.node.operations.StoredClients;
 import io.weir.node.operations.TrackedConnections;
 import io.weir.node.rebalance.Rebalancer;
 import io.weir.policy.VipRole;
-import io.weir.probe.CheckResult;
 import io.weir.probe.NameStatus;
-import io.weir.stats.DataPathCounts;
 import io.weir.stats.FailureLog;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.HelloOutcome;
-import io.weir.stats.IndexLookup;
 import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.Sourced;
 import io.weir.stats.TargetLoads;
-import io.weir.stats.WalkedFlows;
 import io.weir.stats.diagnosis.Diagnosis;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.FakeCounts;
@@ -67,20 +57,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -99,7 +82,7 @@ public final class Rig implements AutoCloseable {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     public final MemoryDataplane dataplane = MemoryDataplane.attachedTo("eth0");
-    public final Flows flows = new Flows();
+    public final FakeFlows flows = new FakeFlows();
     public final FakeCounts counted = new FakeCounts();
     public final FakeFailures failures = new FakeFailures();
     public final Map<Endpoint, TargetLatencies> latencies = new ConcurrentHashMap<>();
@@ -127,7 +110,8 @@ public final class Rig implements AutoCloseable {
     /** Maps a target to the peers that check its health. Targets that this node checks itself are absent. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();
 
-    public final EngineOperations operations = new EngineOperations(engine, new Canned(lookups, elsewhere), () -> {});
+    public final EngineOperations operations =
+            new EngineOperations(engine, new CannedProbes(lookups, elsewhere), () -> {});
     public final AdminServer admin;
     private final HttpClient client = HttpClient.newHttpClient();
 
@@ -163,66 +147,7 @@ public final class Rig implements AutoCloseable {
                 new NodeId("lb-1"), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(Set.of(peers))));
     }
 
-    private final Connections connections = new TrackedConnections(flows, names());
-
-    /** Fake data path statistics, to which tests add latencies and events. */
-    private final class Measured implements Stats {
-
-        @Override
-        public void enable(boolean enabled) {
-            operations.enableStatistics(enabled);
-        }
-
-        @Override
-        public ConnectionStats connections() {
-            throw new UnsupportedOperationException("the admin API asks the connections themselves");
-        }
-
-        @Override
-        public TargetTraffic traffic() {
-            return TargetTraffic.read(operations::status, counted);
-        }
-
-        @Override
-        public Map<ProxyTarget, DataPathCounts.Traffic> trafficByProxy() {
-            return NodeStats.trafficByProxy(operations::status, counted);
-        }
-
-        @Override
-        public List<DataPathCounts.Verdict> verdicts() {
-            return counted.verdicts();
-        }
-
-        @Override
-        public Map<String, Map<HelloOutcome, Long>> hellos() {
-            return NodeStats.hellos(operations.status(), counted);
-        }
-
-        @Override
-        public Map<String, DataPathCounts.Table> tables() {
-            return counted.tables();
-        }
-
-        @Override
-        public Map<Endpoint, TargetLatencies> latencies() {
-            return latencies;
-        }
-
-        @Override
-        public Subscription<FlowEvent> subscribe(int capacity) {
-            return events.subscribe(capacity);
-        }
-
-        @Override
-        public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
-            return sourced.subscribe(capacity);
-        }
-
-        @Override
-        public long lostEvents() {
-            return counted.eventsLost();
-        }
-    }
+    private final Connections connections = new TrackedConnections(flows, FakeFlows.names());
 
     public volatile List<Outage.Ongoing> outages = List.of();
 
@@ -290,7 +215,7 @@ public final class Rig implements AutoCloseable {
                 new StoredClients(persistence, engine::snapshot),
                 loads,
                 engine::downtime,
-                new Measured(),
+                new FakeStats(operations, counted, latencies, events, sourced),
                 new Diagnosis(engine::snapshot, new FakeInspection(), new FailureLog(failures), counted),
                 cluster,
                 engine::subscribe,
@@ -330,97 +255,6 @@ public final class Rig implements AutoCloseable {
             } catch (ConfigException refused) {
                 throw ConfigCodec.refusal(refused);
             }
-        }
-    }
-
-    /** Fake health checks and DNS: every target of the proxy "web" is healthy, and one host name resolves. */
-    private record Canned(Feed<NameStatus> lookups, Map<ProxyTarget, Set<NodeId>> elsewhere) implements IdleProbes {
-        private static final NameStatus NAME = new NameStatus(
-                "app.example",
-                List.of(IpAddress.parse("10.0.0.1")),
-                Optional.of(Instant.EPOCH),
-                1,
-                Optional.of("timeout"));
-
-        @Override
-        public List<IpAddress> resolve(String host) {
-            return List.of();
-        }
-
-        @Override
-        public Set<NodeId> checkedBy(ProxyTarget target) {
-            return elsewhere.getOrDefault(target, Set.of());
-        }
-
-        @Override
-        public Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
-            return Optional.of(
-                    CompletableFuture.completedStage(new CheckResult.Passed(Duration.ofMillis(3), "connected")));
-        }
-
-        @Override
-        public Collection<NameStatus> names() {
-            return List.of(NAME);
-        }
-
-        @Override
-        public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
-            return Optional.of(CompletableFuture.completedStage(NAME));
-        }
-
-        @Override
-        public Subscription<NameStatus> subscribe(int capacity) {
-            return lookups.subscribe(capacity);
-        }
-    }
-
-    private static IndexLookup names() {
-        return new IndexLookup() {
-            @Override
-            public Optional<String> proxy(int number) {
-                return Optional.of("web");
-            }
-
-            @Override
-            public Optional<Endpoint> target(int index) {
-                return Optional.of(Endpoint.parse("10.0.0." + index + ":8080"));
-            }
-        };
-    }
-
-    /** Fake connections from 198.51.100.1 upwards, alternating between two targets. */
-    public static final class Flows implements WalkedFlows {
-        public final List<TrackedFlow> table = new CopyOnWriteArrayList<>();
-
-        /** Runs for each ended connection, so that a test can let its client reconnect. */
-        public volatile Consumer<Flow> afterEnd = _ -> {};
-
-        public void add(int clients) {
-            for (int i = 1; i <= clients; i++) {
-                Flow flow = new Flow(
-                        new Flow.Peer(IpAddress.parse("198.51." + (100 + i / 256) + "." + i % 256), 40_000),
-                        new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
-                        new Flow.Peer(IpAddress.parse("10.0.0." + (1 + i % 2)), 8080),
-                        Protocol.TCP,
-                        Flow.State.ESTABLISHED,
-                        Duration.ofSeconds(1),
-                        Duration.ofSeconds(2),
-                        Optional.of(new Flow.Totals(1, 100, 2, 200)),
-                        i == 3 || i == 5 ? Optional.of(new Flow.Splice(7, 8)) : Optional.empty(),
-                        i == 3 ? Optional.of("*.example.com") : Optional.empty());
-                table.add(new TrackedFlow(flow, 1, 1 + i % 2, false, Optional.empty()));
-            }
-        }
-
-        @Override
-        public void walk(Predicate<TrackedFlow> visitor) {
-            table.stream().allMatch(visitor);
-        }
-
-        @Override
-        public void end(List<Flow> flows) {
-            table.removeIf(tracked -> flows.contains(tracked.flow()));
-            flows.forEach(afterEnd);
         }
     }
 
