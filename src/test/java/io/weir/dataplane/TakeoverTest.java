@@ -1,30 +1,19 @@
 package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.ObjectFiles;
-import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
-import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.Takeover.Step;
-import io.weir.dataplane.upgrade.Takeover.Steps;
-import io.weir.engine.DataplaneException;
-import io.weir.linux.KernelException;
-import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.bpf.BpfProgram;
-import io.weir.linux.bpf.MapIds;
 import io.weir.linux.bpf.MappedArray;
-import io.weir.model.Flow;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.stats.EventSource;
@@ -37,9 +26,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,32 +34,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests crashes during a takeover, in which a new process migrates the running data path's flows to new BPF maps. */
 @LabTest
-class TakeoverTest {
+class TakeoverTest extends TakeoverFixture {
 
     private static final Path OTHER_ABI = Path.of("0123456789ab");
-
-    private final TrafficLab lab = new TrafficLab("to");
-    private final List<TrafficLab.Conversation> conversations = new ArrayList<>();
-    private final Set<Integer> maps = new TreeSet<>();
-    private final Set<Integer> programs = new TreeSet<>();
 
     /** The reasons for which a starting process must copy the flows to new BPF maps. */
     enum Change {
         SIZE,
         ABI
-    }
-
-    /** Thrown between two migration steps to simulate a crash of the process. */
-    private static final class Killed extends RuntimeException {
-        private static final long serialVersionUID = 1;
-    }
-
-    @AfterEach
-    void cleanUp() throws Exception {
-        for (TrafficLab.Conversation conversation : conversations) {
-            conversation.close();
-        }
-        lab.takeDown();
     }
 
     @ParameterizedTest(name = "another {0}, {1}")
@@ -113,26 +81,6 @@ class TakeoverTest {
         }
         lab.inside("lb", () -> Detach.everythingUnder(lab.pins()));
         assertNoneIsLeft(Set.of(), Set.of());
-    }
-
-    @Test
-    void a_restart_finishes_an_interrupted_map_migration_and_then_applies_a_new_connection_limit() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
-            killAfter(killedAfter, lab.settings().withMaxConnections(2000));
-            assertThat(new PinDirectory(lab.pins()).sets().isInterrupted()).isTrue();
-
-            Settings settings = lab.settings().withMaxConnections(3000);
-            restart(settings, killedAfter);
-
-            try (BpfMap flows = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
-                assertThat(Sizes.of(settings).of(MapShape.FLOWS))
-                        .contains(flows.info().maxEntries());
-            }
-        }
     }
 
     @Test
@@ -267,80 +215,6 @@ class TakeoverTest {
         }
     }
 
-    @Test
-    void a_new_connection_limit_is_refused_if_it_is_below_the_current_flow_count() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            for (int i = 0; i < 3; i++) {
-                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            }
-            Settings less = lab.settings().withMaxConnections(2);
-            assertThatThrownBy(() ->
-                            lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), Steps.UNWATCHED)))
-                    .isInstanceOf(DataplaneException.class)
-                    .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
-                            + " or wait until enough have ended");
-            exchange();
-            restart(lab.settings().withMaxConnections(3), List.of());
-        }
-    }
-
-    @Test
-    void flows_deleted_by_an_operator_do_not_prevent_lowering_the_connection_limit() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            try (KernelDataplane dataplane =
-                    lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
-                for (int i = 0; i < 2; i++) {
-                    try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
-                        ended.exchange(1);
-                        dataplane.end(ConfirmedFlows.of(dataplane));
-                    }
-                }
-            }
-            try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()))) {
-                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-                assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
-            }
-            restart(lab.settings().withMaxConnections(2), List.of());
-        }
-    }
-
-    @Test
-    void the_old_connection_limit_stays_in_force_if_a_restart_crashes_before_it_replaces_the_bpf_programs()
-            throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            Settings more = lab.settings().withMaxConnections(20_000);
-            List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE));
-            assertThat(killAfter(killedAfter, more)).isTrue();
-            assertThat(killedAfter).endsWith(Step.COPIED);
-            assertThat(limits()).isEqualTo(new Sizes(1000));
-            restart(more, killedAfter);
-            assertThat(limits()).isEqualTo(new Sizes(20_000));
-        }
-    }
-
-    /** The limits in the settings map that is in use. */
-    private Sizes limits() {
-        try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
-                MappedArray memory = map.map()) {
-            Sizes sizes = new Sizes(memory.readInt(0, NodeAbi.Settings.MAX_FLOWS.offset()));
-            assertThat(memory.readInt(0, NodeAbi.Settings.HIGH_WATERMARK.offset()))
-                    .isEqualTo(sizes.highWatermark());
-            return sizes;
-        }
-    }
-
-    private int expiryPausedUntil() {
-        try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
-                MappedArray memory = map.map()) {
-            return memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
-        }
-    }
-
     /**
      * Asserts that the timer that removes expired flows resumes soon. A map migration pauses this timer, and a crash
      * during the migration must not leave it paused.
@@ -375,123 +249,5 @@ class TakeoverTest {
             return lab.settings();
         }
         return lab.settings().withMaxConnections(round % 2 == 0 ? 50_000 : 1000);
-    }
-
-    /**
-     * Runs a migration and simulates a crash. The first call crashes after step 1, the second after step 2, and so on.
-     *
-     * @param earlier the steps after which earlier calls crashed; this call appends its own step
-     * @return false if the migration finished without a crash
-     */
-    private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
-        int wanted = earlier.size();
-        // Stub BPF programs load faster than the real ones, but forward nothing. Use them if the crash comes before
-        // step REPLACED, because the new programs are not attached before that step.
-        ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
-        List<Step> steps = new ArrayList<>();
-        try {
-            lab.inside(
-                            "lb",
-                            () -> TrafficLab.reopen(settings, files, step -> {
-                                steps.add(step);
-                                if (steps.size() > wanted) {
-                                    throw new Killed();
-                                }
-                            }))
-                    .close();
-            return false;
-        } catch (Killed killed) {
-            earlier.add(steps.getLast());
-            return true;
-        }
-    }
-
-    private void restart(Settings settings, List<Step> killedAfter) throws Exception {
-        String when = "killed after " + killedAfter;
-        try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
-            exchange();
-            assertThat(ConfirmedFlows.of(dataplane))
-                    .as(when)
-                    .extracting(Flow::client)
-                    .extracting(Flow.Peer::port)
-                    .containsExactlyInAnyOrderElementsOf(conversations.stream()
-                            .map(TrafficLab.Conversation::clientPort)
-                            .toList());
-            assertThat(lab.inside("lb", dataplane::read).hooks()).containsOnlyKeys("front", "back");
-            assertThat(names(lab.pins())).as(when).containsExactlyInAnyOrder(AbiCheck.hash(), "links");
-            assertThat(names(lab.pins().resolve(AbiCheck.hash()))).hasSize(MapShape.ALL.size());
-            assertThat(dataplane.flowsOn(1)).as(when).isEqualTo(conversations.size());
-            assertThat(expiryPausedUntil()).as(when).isZero();
-        }
-        Set<Integer> earlierMaps = Set.copyOf(maps);
-        Set<Integer> earlierPrograms = Set.copyOf(programs);
-        maps.clear();
-        programs.clear();
-        note();
-        Set<Integer> usedMaps = Set.copyOf(maps);
-        Set<Integer> usedPrograms = Set.copyOf(programs);
-        maps.addAll(earlierMaps);
-        programs.addAll(earlierPrograms);
-        assertNoneIsLeft(usedMaps, usedPrograms);
-    }
-
-    private void exchange() throws IOException {
-        for (TrafficLab.Conversation conversation : conversations) {
-            conversation.exchange(7);
-        }
-    }
-
-    /** Records the ids of all pinned or attached BPF maps and programs, for a later leak check. */
-    private void note() {
-        List<Path> pins = PinDirectory.children(lab.pins()).stream()
-                .flatMap(directory -> PinDirectory.children(directory).stream())
-                .toList();
-        for (Path pin : pins) {
-            if (pin.getParent().endsWith("links")) {
-                try (BpfLink link = BpfLink.open(pin);
-                        BpfProgram program = BpfProgram.ofId(link.info().programId())) {
-                    programs.add(link.info().programId());
-                    for (int map : MapIds.usedBy(program)) {
-                        maps.add(map);
-                    }
-                }
-            } else {
-                try (BpfMap map = BpfMap.open(pin)) {
-                    maps.add(map.info().id());
-                }
-            }
-        }
-    }
-
-    /** Asserts that no BPF map or program has leaked. It polls, because the kernel frees them asynchronously. */
-    private void assertNoneIsLeft(Set<Integer> usedMaps, Set<Integer> usedPrograms) {
-        maps.removeAll(usedMaps);
-        programs.removeAll(usedPrograms);
-        TrafficLab.await(() -> {
-            maps.removeIf(id -> isGone(() -> MapIds.open(id)));
-            programs.removeIf(id -> isGone(() -> BpfProgram.ofId(id)));
-            return maps.isEmpty() && programs.isEmpty();
-        });
-        maps.addAll(usedMaps);
-        programs.addAll(usedPrograms);
-    }
-
-    private interface Opening {
-        AutoCloseable open();
-    }
-
-    private static boolean isGone(Opening opening) {
-        try {
-            opening.open().close();
-            return false;
-        } catch (KernelException gone) {
-            return true;
-        } catch (Exception impossible) {
-            throw new AssertionError(impossible);
-        }
-    }
-
-    private static Set<String> names(Path directory) {
-        return PinDirectory.children(directory).stream().map(PinDirectory::name).collect(Collectors.toSet());
     }
 }

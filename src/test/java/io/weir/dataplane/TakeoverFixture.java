@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.StubPrograms;
+import io.weir.dataplane.upgrade.Takeover.Step;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.MapIds;
+import io.weir.linux.bpf.MappedArray;
+import io.weir.model.Flow;
+import io.weir.model.Settings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+
+/** Base class for takeover tests. Crashes and restarts a data path, and checks its flows and that nothing has leaked. */
+abstract class TakeoverFixture {
+
+    final TrafficLab lab = new TrafficLab("to");
+    final List<TrafficLab.Conversation> conversations = new ArrayList<>();
+    private final Set<Integer> maps = new TreeSet<>();
+    private final Set<Integer> programs = new TreeSet<>();
+
+    /** Thrown between two migration steps to simulate a crash of the process. */
+    private static final class Killed extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    @AfterEach
+    void cleanUp() throws Exception {
+        for (TrafficLab.Conversation conversation : conversations) {
+            conversation.close();
+        }
+        lab.takeDown();
+    }
+
+    private int expiryPausedUntil() {
+        try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
+                MappedArray memory = map.map()) {
+            return memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
+        }
+    }
+
+    /**
+     * Runs a migration and simulates a crash. The first call crashes after step 1, the second after step 2, and so on.
+     *
+     * @param earlier the steps after which earlier calls crashed; this call appends its own step
+     * @return false if the migration finished without a crash
+     */
+    boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
+        int wanted = earlier.size();
+        // Stub BPF programs load faster than the real ones, but forward nothing. Use them if the crash comes before
+        // step REPLACED, because the new programs are not attached before that step.
+        ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
+        List<Step> steps = new ArrayList<>();
+        try {
+            lab.inside(
+                            "lb",
+                            () -> TrafficLab.reopen(settings, files, step -> {
+                                steps.add(step);
+                                if (steps.size() > wanted) {
+                                    throw new Killed();
+                                }
+                            }))
+                    .close();
+            return false;
+        } catch (Killed killed) {
+            earlier.add(steps.getLast());
+            return true;
+        }
+    }
+
+    void restart(Settings settings, List<Step> killedAfter) throws Exception {
+        String when = "killed after " + killedAfter;
+        try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
+            exchange();
+            assertThat(ConfirmedFlows.of(dataplane))
+                    .as(when)
+                    .extracting(Flow::client)
+                    .extracting(Flow.Peer::port)
+                    .containsExactlyInAnyOrderElementsOf(conversations.stream()
+                            .map(TrafficLab.Conversation::clientPort)
+                            .toList());
+            assertThat(lab.inside("lb", dataplane::read).hooks()).containsOnlyKeys("front", "back");
+            assertThat(names(lab.pins())).as(when).containsExactlyInAnyOrder(AbiCheck.hash(), "links");
+            assertThat(names(lab.pins().resolve(AbiCheck.hash()))).hasSize(MapShape.ALL.size());
+            assertThat(dataplane.flowsOn(1)).as(when).isEqualTo(conversations.size());
+            assertThat(expiryPausedUntil()).as(when).isZero();
+        }
+        Set<Integer> earlierMaps = Set.copyOf(maps);
+        Set<Integer> earlierPrograms = Set.copyOf(programs);
+        maps.clear();
+        programs.clear();
+        note();
+        Set<Integer> usedMaps = Set.copyOf(maps);
+        Set<Integer> usedPrograms = Set.copyOf(programs);
+        maps.addAll(earlierMaps);
+        programs.addAll(earlierPrograms);
+        assertNoneIsLeft(usedMaps, usedPrograms);
+    }
+
+    void exchange() throws IOException {
+        for (TrafficLab.Conversation conversation : conversations) {
+            conversation.exchange(7);
+        }
+    }
+
+    /** Records the ids of all pinned or attached BPF maps and programs, for a later leak check. */
+    void note() {
+        List<Path> pins = PinDirectory.children(lab.pins()).stream()
+                .flatMap(directory -> PinDirectory.children(directory).stream())
+                .toList();
+        for (Path pin : pins) {
+            if (pin.getParent().endsWith("links")) {
+                try (BpfLink link = BpfLink.open(pin);
+                        BpfProgram program = BpfProgram.ofId(link.info().programId())) {
+                    programs.add(link.info().programId());
+                    for (int map : MapIds.usedBy(program)) {
+                        maps.add(map);
+                    }
+                }
+            } else {
+                try (BpfMap map = BpfMap.open(pin)) {
+                    maps.add(map.info().id());
+                }
+            }
+        }
+    }
+
+    /** Asserts that no BPF map or program has leaked. It polls, because the kernel frees them asynchronously. */
+    void assertNoneIsLeft(Set<Integer> usedMaps, Set<Integer> usedPrograms) {
+        maps.removeAll(usedMaps);
+        programs.removeAll(usedPrograms);
+        TrafficLab.await(() -> {
+            maps.removeIf(id -> isGone(() -> MapIds.open(id)));
+            programs.removeIf(id -> isGone(() -> BpfProgram.ofId(id)));
+            return maps.isEmpty() && programs.isEmpty();
+        });
+        maps.addAll(usedMaps);
+        programs.addAll(usedPrograms);
+    }
+
+    private interface Opening {
+        AutoCloseable open();
+    }
+
+    private static boolean isGone(Opening opening) {
+        try {
+            opening.open().close();
+            return false;
+        } catch (KernelException gone) {
+            return true;
+        } catch (Exception impossible) {
+            throw new AssertionError(impossible);
+        }
+    }
+
+    private static Set<String> names(Path directory) {
+        return PinDirectory.children(directory).stream().map(PinDirectory::name).collect(Collectors.toSet());
+    }
+}

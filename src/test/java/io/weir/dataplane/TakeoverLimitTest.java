@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.StubPrograms;
+import io.weir.dataplane.upgrade.Takeover.Step;
+import io.weir.dataplane.upgrade.Takeover.Steps;
+import io.weir.engine.DataplaneException;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MappedArray;
+import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests takeovers that change the connection limit. */
+@LabTest
+class TakeoverLimitTest extends TakeoverFixture {
+
+    @Test
+    void a_restart_finishes_an_interrupted_map_migration_and_then_applies_a_new_connection_limit() throws Exception {
+        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
+            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
+            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+            List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
+            killAfter(killedAfter, lab.settings().withMaxConnections(2000));
+            assertThat(new PinDirectory(lab.pins()).sets().isInterrupted()).isTrue();
+
+            Settings settings = lab.settings().withMaxConnections(3000);
+            restart(settings, killedAfter);
+
+            try (BpfMap flows = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+                assertThat(Sizes.of(settings).of(MapShape.FLOWS))
+                        .contains(flows.info().maxEntries());
+            }
+        }
+    }
+
+    @Test
+    void a_new_connection_limit_is_refused_if_it_is_below_the_current_flow_count() throws Exception {
+        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
+            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
+            for (int i = 0; i < 3; i++) {
+                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+            }
+            Settings less = lab.settings().withMaxConnections(2);
+            assertThatThrownBy(() ->
+                            lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), Steps.UNWATCHED)))
+                    .isInstanceOf(DataplaneException.class)
+                    .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
+                            + " or wait until enough have ended");
+            exchange();
+            restart(lab.settings().withMaxConnections(3), List.of());
+        }
+    }
+
+    @Test
+    void flows_deleted_by_an_operator_do_not_prevent_lowering_the_connection_limit() throws Exception {
+        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
+            try (KernelDataplane dataplane =
+                    lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
+                for (int i = 0; i < 2; i++) {
+                    try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
+                        ended.exchange(1);
+                        dataplane.end(ConfirmedFlows.of(dataplane));
+                    }
+                }
+            }
+            try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()))) {
+                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+                assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
+            }
+            restart(lab.settings().withMaxConnections(2), List.of());
+        }
+    }
+
+    @Test
+    void the_old_connection_limit_stays_in_force_if_a_restart_crashes_before_it_replaces_the_bpf_programs()
+            throws Exception {
+        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
+            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
+            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+            Settings more = lab.settings().withMaxConnections(20_000);
+            List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE));
+            assertThat(killAfter(killedAfter, more)).isTrue();
+            assertThat(killedAfter).endsWith(Step.COPIED);
+            assertThat(limits()).isEqualTo(new Sizes(1000));
+            restart(more, killedAfter);
+            assertThat(limits()).isEqualTo(new Sizes(20_000));
+        }
+    }
+
+    /** The limits in the settings map that is in use. */
+    private Sizes limits() {
+        try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
+                MappedArray memory = map.map()) {
+            Sizes sizes = new Sizes(memory.readInt(0, NodeAbi.Settings.MAX_FLOWS.offset()));
+            assertThat(memory.readInt(0, NodeAbi.Settings.HIGH_WATERMARK.offset()))
+                    .isEqualTo(sizes.highWatermark());
+            return sizes;
+        }
+    }
+}
