@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static io.weir.lab.DashboardPage.ENTER;
+import static io.weir.lab.DashboardPage.TAB;
+import static io.weir.lab.DashboardPage.row;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
+import io.weir.model.SniRoute;
+import io.weir.testing.Browser;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests the buttons that drain targets and change weights, in the browser of {@link DashboardTest}. */
+abstract class DashboardActionCases {
+
+    private final Browser browser;
+    private final DashboardPage page;
+
+    DashboardActionCases(Browser browser, DashboardPage page) {
+        this.browser = browser;
+        this.page = page;
+    }
+
+    @Test
+    void changing_a_targets_weight_in_one_group_does_not_affect_other_groups() {
+        Group shared =
+                page.rig().operations.status().proxies().getFirst().proxy().defaultGroup();
+        page.rig().operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
+        page.open();
+
+        weigh(row("10.0.0.2"), "5");
+        weigh(row("server name") + ".nextSibling", "6");
+        weigh(row("10.0.0.3"), "7");
+
+        Proxy web = page.rig().operations.status().proxies().getFirst().proxy();
+        assertThat(web.defaultGroup().targets()).extracting("weight").containsExactly(70, 5);
+        assertThat(web.sniRoutes().getFirst().group().targets())
+                .extracting("weight")
+                .containsExactly(6, 30);
+        assertThat(web.sourceRoutes().getFirst().group().targets())
+                .extracting("weight")
+                .containsExactly(7);
+    }
+
+    @Test
+    void saving_a_weight_does_not_overwrite_a_concurrent_change_to_another_target() {
+        page.open();
+        openWeightDialog(row("10.0.0.2"));
+        page.rig().put("/api/v1/proxies/web/weights/10.0.0.1:8080?weight=9", "");
+
+        submitWeight("5");
+
+        assertThat(page.rig()
+                        .operations
+                        .status()
+                        .proxies()
+                        .getFirst()
+                        .proxy()
+                        .defaultGroup()
+                        .targets())
+                .extracting("weight")
+                .containsExactly(9, 5);
+    }
+
+    private void weigh(String row, String weight) {
+        openWeightDialog(row);
+        submitWeight(weight);
+    }
+
+    private void openWeightDialog(String row) {
+        browser.run(row
+                + ".querySelector('button:last-child').click(); document.querySelector('#confirm-weight').value = ''");
+    }
+
+    private void submitWeight(String weight) {
+        browser.type("#confirm-weight", weight + ENTER);
+        browser.await("it is done", "!document.querySelector('#confirm').open");
+    }
+
+    @Test
+    void drain_and_undrain_work_by_keyboard_after_a_confirmation() {
+        page.open();
+        browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
+        browser.press(ENTER);
+        browser.await("it asks", "document.querySelector('#confirm').open");
+        assertThat(browser.text("#confirm"))
+                .contains("Drain 10.0.0.3:8080 in web?", "No other target of web for clients of 192.168.0.0/16");
+        assertThat(browser.run("return document.activeElement.id").asText()).isEqualTo("confirm-no");
+        assertThat(page.rig().operations.status().conditions().drains()).isEmpty();
+
+        browser.press(TAB + ENTER);
+        browser.await("it is drained", row("10.0.0.3") + ".innerText.includes('Drained')");
+        assertThat(page.rig().operations.status().conditions().drains()).hasSize(1);
+        assertThat(browser.text("#drains")).contains("10.0.0.3:8080 in web", "0 connections left");
+
+        browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
+        browser.press(ENTER + TAB + ENTER);
+        browser.await("it serves again", row("10.0.0.3") + ".innerText.includes('Not checked')");
+        assertThat(browser.complaints()).isEmpty();
+    }
+
+    @Test
+    void a_target_shared_by_two_proxies_can_be_drained_in_both_at_once() {
+        page.restart(new Rig(Rig.OPEN, """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
+                            :default-target {:ip "10.0.0.1" :port 8080}}
+                           {:name "api" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 81}
+                            :default-target {:ip "10.0.0.1" :port 8080}}]}
+                """));
+        page.open();
+        browser.click("#target-table tbody button");
+        assertThat(browser.text("#confirm")).contains("Drain 10.0.0.1:8080 in web?", "also in api");
+        browser.click("#confirm-everywhere");
+        browser.click("#confirm-yes");
+        browser.await("both are drained", "document.querySelectorAll('#drain-list li').length === 2");
+        assertThat(page.rig().operations.status().conditions().drains()).hasSize(2);
+        assertThat(browser.text("#problems")).contains("web: no target takes new connections");
+
+        browser.run("document.querySelector('#drain-list button').focus()");
+        browser.press(ENTER + TAB + ENTER);
+        browser.await("one serves again", "document.querySelectorAll('#drain-list li').length === 1");
+        assertThat(browser.run("return document.activeElement.tagName").asText())
+                .isNotEqualTo("BODY");
+        assertThat(List.of("web", "api"))
+                .filteredOn(proxy -> page.rig()
+                        .operations
+                        .status()
+                        .conditions()
+                        .isDrained(new ProxyTarget(proxy, Endpoint.parse("10.0.0.1:8080"))))
+                .hasSize(1);
+    }
+}
