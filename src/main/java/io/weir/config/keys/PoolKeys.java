@@ -77,7 +77,7 @@ public final class PoolKeys {
                 ProxyOption.USE_BACKUPS);
         keys.optional(
                 "failback",
-                "return to a primary target when it recovers. With `false`, the primary stays drained until you run `weir undrain`",
+                "switch back automatically when a primary target recovers",
                 Kind.flag(),
                 ProxyOption.FAILBACK);
         keys.optional(

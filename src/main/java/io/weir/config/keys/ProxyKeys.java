@@ -106,18 +106,18 @@ public final class ProxyKeys {
                 .orElse(List.of());
         options.maybe(
                 "hello-timeout-ms",
-                "how long SNI routing waits for the TLS ClientHello. The default is 30000 if you set `:when-no-name :reject`",
+                "how long SNI routing waits for the TLS ClientHello",
                 HELLO_TIMEOUT,
                 "3000",
                 ProxyOption.HELLO_TIMEOUT);
         options.optional(
                 "when-no-name",
-                "if the TLS ClientHello is unreadable, `:default` skips the SNI routes, and `:reject` resets the connection",
+                "`:reject` resets clients that send no readable TLS ClientHello",
                 Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
                         "session-persistence",
-                        "keep each client on one target. Write `true` to hash the client's address, or PERSISTENCE options to use a stick table")
+                        "keep each client on one target: `true` or a PERSISTENCE map")
                 .optional(Persistence.KIND, Persistence.NONE, Persistence::of);
         options.set(ProxyOption.STORED_PERSISTENCE, persistence.stored());
         Optional<CircuitBreaker> breaker = keys.key("circuit-breaker", "the proxy's CIRCUIT-BREAKER")
@@ -157,7 +157,7 @@ public final class ProxyKeys {
                 "cross-family",
                 "translate between IPv4 and IPv6 in `:full-nat` mode",
                 Kind.flag(),
-                "`true` if a VIP is IPv6 and all default targets are IPv4, or the reverse",
+                "`true` if the VIP and the targets use different IP versions",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");

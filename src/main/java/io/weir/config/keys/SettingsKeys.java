@@ -76,7 +76,7 @@ public final class SettingsKeys {
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key(
                                 "source-networks",
-                                "prefixes that contain all nodes' source addresses. Only full NAT with BGP needs them")
+                                "source prefixes for full NAT with BGP")
                         .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))

@@ -181,10 +181,10 @@ public final class TargetKeys {
     /** Reads the port. 0 means the port that the client connected to. */
     private static Optional<Integer> port(Keys<Target> keys, List<PortRange> listener) {
         Optional<Integer> port = keys.key(
-                        "port", "the target's port. If omitted, Weir keeps the client's destination port")
+                        "port", "the server's TCP or UDP port")
                 .maybe(
                         Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
-                        "required, unless the proxy listens on several ports",
+                        "required, except with port ranges",
                         target -> Optional.of(target.destination().port()).filter(number -> number != 0));
         if (keys.has("srv") || keys.has("file")) {
             return keys.has("port")
