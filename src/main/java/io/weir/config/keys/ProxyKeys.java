@@ -112,7 +112,7 @@ public final class ProxyKeys {
                 ProxyOption.HELLO_TIMEOUT);
         options.optional(
                 "when-no-name",
-                "`:reject` resets clients that send no readable TLS ClientHello",
+                "what happens without a readable TLS ClientHello: use the default target, or reset the client",
                 Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
