@@ -115,6 +115,7 @@ copy_support_files() {
     install -D -m 755 "$ROOT/cluster-config/weir-vips" "$tree/usr/lib/weir/weir-vips"
     install -D -m 755 -t "$tree/usr/lib/weir/clouds" "$ROOT"/packaging/clouds/*
     install -D -m 644 "$ROOT/packaging/systemd/weir.service" "$tree/usr/lib/systemd/system/weir.service"
+    install -D -m 644 "$ROOT/packaging/systemd/keepalived.conf" "$tree/usr/lib/systemd/system/keepalived.service.d/weir.conf"
     install -D -m 644 "$ROOT/packaging/systemd/weir.sysusers" "$tree/usr/lib/sysusers.d/weir.conf"
     install -D -m 644 "$made/weir.edn" "$tree/etc/weir/weir.edn"
     install -D -m 644 "$made/tables" "$tree/$HOME_OF_PACKAGE/tables"

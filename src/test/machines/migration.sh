@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Migrates a pair from HAProxy with keepalived to Weir and back, under traffic and with the manual's commands. In between, the script adds a
-# service with a new VIP, replaces the master and restores a backup. It prints every outage, and fails if an outage exceeds 3 s or if Weir
-# loses a connection.
+# service with a new VIP, stops keepalived, replaces the master and restores a backup. It prints every outage, and fails if an outage exceeds
+# 3 s or if Weir loses a connection.
 #
 #   migration.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 set -euo pipefail
@@ -120,6 +120,18 @@ await "the new VIP answers" answers 192.0.2.81:80 web-2
 command_for_traffic start 192.0.2.81:80
 follow recovery 1
 verify_traffic
+
+# The removal of the VIP races with the end of keepalived's service, so one attempt could pass by chance.
+step "stop and start keepalived on the master"
+for _ in {1..4}; do
+    type_on lb-1 "systemctl stop keepalived"
+    await "lb-1 has released the new VIP" lacks_vip lb-1 192.0.2.81
+    await "lb-2 has the new VIP" has_vip lb-2 192.0.2.81
+    verify_traffic
+    type_on lb-1 "systemctl start keepalived"
+    await "lb-1 has taken the new VIP back" has_vip lb-1 192.0.2.81
+    verify_traffic
+done
 
 step "replace the master"
 follow recovery 3
