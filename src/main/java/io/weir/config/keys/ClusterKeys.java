@@ -30,8 +30,7 @@ public final class ClusterKeys {
         boolean enabled = atStart.key("enabled", "join a cluster").optional(Kind.flag(), Cluster::enabled);
         Optional<String> id = atStart.key("node-id", "node name, 1–64 characters of `[A-Za-z0-9._-]`")
                 .optional(nodeId(), Cluster::nodeId);
-        Optional<IpAddress> bind = atStart.key(
-                        "bind-address", "local address for cluster traffic, or `:auto`")
+        Optional<IpAddress> bind = atStart.key("bind-address", "local address for cluster traffic, or `:auto`")
                 .optional(
                         Kind.orAuto(Kind.address()),
                         cluster -> Optional.of(cluster.bindAddress()).filter(_ -> !cluster.findsBindAddress()));

@@ -116,8 +116,7 @@ public final class ProxyKeys {
                 Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
-                        "session-persistence",
-                        "keep each client on one target: `true` or a PERSISTENCE map")
+                        "session-persistence", "keep each client on one target: `true` or a PERSISTENCE map")
                 .optional(Persistence.KIND, Persistence.NONE, Persistence::of);
         options.set(ProxyOption.STORED_PERSISTENCE, persistence.stored());
         Optional<CircuitBreaker> breaker = keys.key("circuit-breaker", "the proxy's CIRCUIT-BREAKER")

@@ -61,8 +61,8 @@ public final class RouteKeys {
     private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Group> value) {
         Optional<Group> one = keys.key("target", "the route's backend servers: one or more TARGETs")
                 .maybe(group, "required", _ -> Optional.empty());
-        Optional<Group> several = keys.key("targets", "synonym for `:target`")
-                .maybe(group, "none", value.andThen(Optional::of));
+        Optional<Group> several =
+                keys.key("targets", "synonym for `:target`").maybe(group, "none", value.andThen(Optional::of));
         if (keys.has("target") == keys.has("targets")) {
             return keys.refuse(
                     keys.has("target")

@@ -74,9 +74,7 @@ public final class SettingsKeys {
                                 "source-addresses", "default source addresses for full NAT. DSR tunnels ignore them")
                         .maybe(ProxyKeys.SOURCE_ADDRESSES, "`:auto`", all -> CommonKinds.some(all.sourceAddresses()))
                         .orElse(List.of()))
-                .withSourceNetworks(keys.key(
-                                "source-networks",
-                                "source prefixes for full NAT with BGP")
+                .withSourceNetworks(keys.key("source-networks", "source prefixes for full NAT with BGP")
                         .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))

@@ -180,8 +180,7 @@ public final class TargetKeys {
 
     /** Reads the port. 0 means the port that the client connected to. */
     private static Optional<Integer> port(Keys<Target> keys, List<PortRange> listener) {
-        Optional<Integer> port = keys.key(
-                        "port", "the server's TCP or UDP port")
+        Optional<Integer> port = keys.key("port", "the server's TCP or UDP port")
                 .maybe(
                         Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
                         "required, except with port ranges",
