@@ -156,7 +156,7 @@ public final class ProxyKeys {
                 "cross-family",
                 "translate between IPv4 and IPv6 in `:full-nat` mode",
                 Kind.flag(),
-                "`true` if the VIP and the targets use different IP versions",
+                "`true` if no default target has the VIP's IP version",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");

@@ -183,7 +183,7 @@ public final class TargetKeys {
         Optional<Integer> port = keys.key("port", "the server's TCP or UDP port")
                 .maybe(
                         Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
-                        "required, except with port ranges",
+                        "required, unless the proxy has several ports",
                         target -> Optional.of(target.destination().port()).filter(number -> number != 0));
         if (keys.has("srv") || keys.has("file")) {
             return keys.has("port")
