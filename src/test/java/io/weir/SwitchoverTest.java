@@ -236,15 +236,26 @@ class SwitchoverTest {
     @Test
     void setup_refuses_a_source_address_that_cannot_move_with_the_vips() throws IOException {
         String haproxy = etc.resolve("haproxy/haproxy.cfg").toString();
-        for (String source : List.of("192.0.2.251", "192.0.2.252", "10.9.9.9")) {
+        for (String source : List.of("192.0.2.251", "192.0.2.252", "10.9.9.9", "192.0.2.0", "192.0.2.255")) {
             assertThat(setup("--from", haproxy, "--peer", "192.0.2.252", "--source-address", source))
                     .isEqualTo(2);
             assertThat(err.toString()).contains(source + " cannot move with the VIPs");
         }
+        assertThat(setup("--from", haproxy, "--source-address", "192.0.2.21")).isEqualTo(2);
+        assertThat(err.toString()).contains("192.0.2.21 belongs to a backend");
         Files.delete(keepalived);
         assertThat(setup("--from", haproxy, "--source-address", "192.0.2.90")).isEqualTo(2);
         assertThat(err.toString()).contains("nothing would add 192.0.2.90");
         assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+    }
+
+    @Test
+    void a_single_host_without_keepalived_can_use_its_own_address_as_the_source() throws IOException {
+        Files.delete(keepalived);
+        switchOver("--source-address", "192.0.2.251");
+
+        assertThat(ConfigFile.load(etc.resolve("weir/weir.edn")).settings().sourceAddresses())
+                .hasToString("[192.0.2.251]");
     }
 
     @Test

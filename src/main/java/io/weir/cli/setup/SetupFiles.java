@@ -7,6 +7,8 @@ import io.weir.cli.ExitCode;
 import io.weir.config.importer.Dialect;
 import io.weir.config.setup.Setup;
 import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import java.io.IOException;
@@ -176,10 +178,24 @@ public final class SetupFiles {
         try {
             Configuration read = services.load(file);
             findWarnings(services, read.desired());
-            return read.refusals();
+            return Stream.concat(read.refusals().stream(), sourcesOfBackends(read.desired()))
+                    .toList();
         } catch (CommandFailure refused) {
             return refused.problems();
         }
+    }
+
+    /** The master announces its source addresses by ARP, which would cut off a backend that has the same address. */
+    private Stream<String> sourcesOfBackends(Desired desired) {
+        return desired.proxies().stream()
+                .filter(_ -> replacedProgram.isPresent() && keys.isEmpty())
+                .flatMap(Proxy::targets)
+                .flatMap(target -> target.destination() instanceof Destination.Fixed(Endpoint endpoint)
+                        ? Stream.of(endpoint.address())
+                        : Stream.empty())
+                .filter(desired.settings().sourceAddresses()::contains)
+                .distinct()
+                .map(address -> "--source-address: " + address + " belongs to a backend: name a free address");
     }
 
     private void findWarnings(CommandServices services, Desired desired) {
@@ -192,6 +208,7 @@ public final class SetupFiles {
         List<IpAddress> defaultSources = desired.settings().sourceAddresses();
         for (Proxy proxy : desired.proxies()) {
             if (replacedProgram.isPresent()
+                    && keys.isEmpty()
                     && !proxy.sourceAddresses(desired.settings()).containsAll(defaultSources)) {
                 warnings.add("warning: --source-address does not apply to " + proxy.name()
                         + (proxy.translatesSource()

@@ -103,9 +103,11 @@ public final class Switchover {
                         .orElse(List.of()));
     }
 
-    /** Refuses a source address that neither keepalived nor its {@code weir-vips} script can move with the VIPs. */
+    /** Refuses a source address that neither keepalived nor its {@code weir-vips} script can move with the VIPs.
+     * A single host without keepalived may use any address that it has. */
     private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
-        if (vrrp.filter(file -> file.addresses().contains(source)).isPresent()) {
+        if (vrrp.map(file -> file.addresses().contains(source))
+                .orElseGet(() -> peer.isEmpty() && network.holds(source))) {
             return;
         }
         CommandFailure.refuseIf(
@@ -120,7 +122,7 @@ public final class Switchover {
         CommandFailure.refuseIf(
                 subnets.isEmpty()
                         || peer.equals(Optional.of(source))
-                        || subnets.stream().anyMatch(held -> held.address().equals(source)),
+                        || subnets.stream().anyMatch(held -> held.address().equals(source) || held.isReserved(source)),
                 "--source-address: " + source
                         + " cannot move with the VIPs: name a free address in this host's subnet towards the servers");
     }

@@ -7,7 +7,6 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Mode;
-import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +40,6 @@ record InterfacePlacement(
         List<IpAddress> towardsTargets) {
 
     private static final int LINK_LOCAL_PREFIX = 64;
-    private static final int POINT_TO_POINT_PREFIX = 31;
 
     /** @throws SetupException if the request does not fit this host's interfaces and routes */
     static InterfacePlacement of(SetupRequest request, Network network) {
@@ -176,20 +174,13 @@ record InterfacePlacement(
                 .or(() -> network.interfaceTo(target));
     }
 
-    /** Refuses the network and broadcast addresses of an IPv4 network, except in a /31 (RFC 3021). */
     private static void requireHostAddress(IpAddress address, Network network, Part part) {
-        inNetworkOf(address, network)
-                .filter(held -> address.family() == Family.V4 && held.network().prefixLength() < POINT_TO_POINT_PREFIX)
-                .ifPresent(held -> {
-                    int hosts = -1 >>> held.network().prefixLength();
-                    int host = ByteBuffer.wrap(address.bytes()).getInt() & hosts;
-                    if (host == 0 || host == hosts) {
-                        throw new SetupException(
-                                address + " is the " + (host == 0 ? "network" : "broadcast") + " address on "
-                                        + held.interfaceName() + ", which no host can have: name another one",
-                                part);
-                    }
-                });
+        inNetworkOf(address, network).filter(held -> held.isReserved(address)).ifPresent(held -> {
+            throw new SetupException(
+                    address + " is the " + (address.equals(held.network().address()) ? "network" : "broadcast")
+                            + " address on " + held.interfaceName() + ", which no host can have: name another one",
+                    part);
+        });
     }
 
     private static void requireAddress(String interfaceName, Network network) {

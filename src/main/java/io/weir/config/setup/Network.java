@@ -3,6 +3,7 @@ package io.weir.config.setup;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +55,16 @@ public interface Network {
         /** Whether the subnet has room for other hosts, that is, whether it is larger than a /32 or /128. */
         public boolean hasNeighbours() {
             return network.prefixLength() < address.family().bits();
+        }
+
+        /** Whether a member of the subnet is its IPv4 network or broadcast address. A /31 has neither (RFC 3021). */
+        public boolean isReserved(IpAddress member) {
+            if (member.family() != IpAddress.Family.V4 || network.prefixLength() >= 31) {
+                return false;
+            }
+            int hostBits = -1 >>> network.prefixLength();
+            int host = ByteBuffer.wrap(member.bytes()).getInt() & hostBits;
+            return host == 0 || host == hostBits;
         }
     }
 }
