@@ -95,7 +95,7 @@ public final class TargetViews {
             long downtimeMs,
             Optional<Long> lastChangeMs) {}
 
-    public enum ReasonKind {
+    enum ReasonKind {
         CONFIGURED,
         ROUND_ROBIN,
         LEAST_CONNECTIONS,

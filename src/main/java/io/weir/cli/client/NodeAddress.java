@@ -84,9 +84,7 @@ public record NodeAddress(
                 key(api),
                 api.tls().map(tls -> TrustedCertificates.only(tls.certificate())),
                 Optional.empty(),
-                api.enabled()
-                        ? Optional.empty()
-                        : Optional.of("the admin API is disabled: set :admin-api {:enabled true} under :settings"),
+                Optional.empty(),
                 false);
     }
 

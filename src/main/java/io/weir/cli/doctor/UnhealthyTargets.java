@@ -1,53 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.doctor;
 
-import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
-import io.weir.admin.views.TargetViews.ReasonKind;
 import io.weir.admin.views.TargetViews.TargetHealthView;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
+import io.weir.model.AdminApi;
 import io.weir.model.Desired;
 import io.weir.model.Plural;
 import io.weir.node.host.Finding;
 import io.weir.policy.HealthTrack;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BinaryOperator;
 
 /** Reports the targets that fail the running node's health checks. Such a target may still accept connections. */
 final class UnhealthyTargets {
 
     private static final int MAX_LISTED = 10;
-    private static final Comparator<Finding> WORST_FIRST = Comparator.comparing(Finding::level);
 
     private UnhealthyTargets() {}
 
     /** @param reported the proxy name and target ID of each target that the doctor has reported already */
     static List<Finding> examine(Desired desired, Set<List<String>> reported) {
-        if (desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))) {
+        AdminApi api = desired.settings().control().adminApi();
+        if (!api.enabled() || desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))) {
             return List.of();
         }
         Map<List<String>, Finding> byTarget = new LinkedHashMap<>(); // a target can be in several pools of a proxy
-        NodeClient node =
-                new NodeClient(NodeAddress.of(desired.settings().control().adminApi()));
+        NodeClient node = new NodeClient(NodeAddress.of(api));
         node.getAsync("health").forEach("", proxy -> {
             String name = proxy.path("proxy-name").asText();
             for (TargetHealthView target : ViewReader.list(proxy.path("targets"), TargetHealthView.class)) {
                 List<String> key = List.of(name, target.targetId());
                 if (target.status() == HealthTrack.Status.UNHEALTHY && !reported.contains(key)) {
-                    byTarget.merge(key, finding(name, target), BinaryOperator.minBy(WORST_FIRST));
+                    byTarget.putIfAbsent(key, finding(name, target));
                 }
             }
         });
-        List<Finding> findings = new ArrayList<>(
-                byTarget.values().stream().sorted(WORST_FIRST).limit(MAX_LISTED).toList());
+        List<Finding> findings =
+                new ArrayList<>(byTarget.values().stream().limit(MAX_LISTED).toList());
         if (byTarget.size() > MAX_LISTED) {
             findings.add(warning(Plural.of(byTarget.size() - MAX_LISTED, "more backend is", "more backends are")
                     + " unhealthy: 'weir health' lists all"));
@@ -55,13 +51,9 @@ final class UnhealthyTargets {
         return findings;
     }
 
+    /** Always a warning: other targets take over, and DataPathChecks reports a pool that serves nobody. */
     private static Finding finding(String proxy, TargetHealthView target) {
-        String text = "the backend " + target.targetId() + " of " + proxy + " fails its health check ("
-                + target.lastError() + ")";
-        String remedy = ": fix the backend, or correct its :health-check";
-        // A pool that has no target at all, not even as a last resort, is reported by DataPathChecks.unserved().
-        return target.reasonKind() == ReasonKind.ALL_FAILED
-                ? problem(text + ", and its pool has no usable target" + remedy)
-                : warning(text + remedy);
+        return warning("the backend " + target.targetId() + " of " + proxy + " fails its health check ("
+                + target.lastError() + "): fix the backend, or correct its :health-check");
     }
 }

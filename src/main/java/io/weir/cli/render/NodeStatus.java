@@ -145,14 +145,13 @@ public record NodeStatus(
     private void printPools(PrintWriter out) {
         out.println();
         TargetRow.print(rows, out, List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"), NodeStatus::cells);
+        new Table("FAILED CONNECTIONS OF", "TARGET", "WHY", "CONNECTIONS")
+                .rows(
+                        ViewReader.list(failures, FailureView.class),
+                        row -> List.of(row.proxyName(), row.targetId().orElse("-"), row.failure(), row.connections()))
+                .printSection(out);
         if (!failures.isEmpty()) {
-            out.println("\nfailed connections in total, since the last reboot or 'weir detach'");
-            new Table("PROXY", "TARGET", "WHY", "CONNECTIONS")
-                    .rows(
-                            ViewReader.list(failures, FailureView.class),
-                            row -> List.of(
-                                    row.proxyName(), row.targetId().orElse("-"), row.failure(), row.connections()))
-                    .printWrapped(out);
+            out.println("these are totals since the last reboot or 'weir detach'");
             out.println("'weir connections --failed' lists the latest, and explains each reason");
         }
         List<CircuitView> open = ViewReader.list(circuits, CircuitView.class).stream()

@@ -83,8 +83,8 @@ public final class FailingProxies {
                         .isAfter(now))
                 .collect(Collectors.groupingBy(failed -> failed.proxy().orElse("")));
         return watched.stream()
-                .filter(status -> fails(
-                        status.number(), recent.getOrDefault(status.proxy().name(), List.of())))
+                .filter(status ->
+                        fails(status, recent.getOrDefault(status.proxy().name(), List.of())))
                 .map(status -> outage(status.proxy()))
                 .toList();
     }
@@ -109,16 +109,19 @@ public final class FailingProxies {
         pause = PAUSE_PER_COUNTER.multipliedBy(connections.size());
     }
 
-    private boolean fails(int proxy, List<FailedConnection> recent) {
-        Progress progress = byProxy.get(proxy);
+    private boolean fails(ProxyStatus status, List<FailedConnection> recent) {
+        Progress progress = byProxy.get(status.number());
         // An incomplete handshake shows that a target has answered, as healthy targets do in a spoofed SYN flood.
         if (progress == null
                 || readAt.isBefore(progress.reportFrom())
                 || recent.stream().anyMatch(failed -> failed.failure() == Failure.INCOMPLETE)) {
             return false;
         }
+        // Closed ports are normal behind a listener with several ports, as in passive FTP, and scanners find them.
+        boolean countsRefusals = !status.proxy().listen().hasPorts();
         return recent.stream()
-                        .filter(failed -> failed.failure() == Failure.REFUSED || failed.failure() == Failure.UNANSWERED)
+                        .filter(failed -> failed.failure() == Failure.UNANSWERED
+                                || (countsRefusals && failed.failure() == Failure.REFUSED))
                         .filter(failed -> failed.time().isAfter(progress.since()))
                         .count()
                 >= MIN_FAILURES;

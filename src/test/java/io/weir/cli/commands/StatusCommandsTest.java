@@ -70,9 +70,9 @@ class StatusCommandsTest extends NodeCommandFixture {
         assertThat(out.toString().lines())
                 .containsSequence(
                         "",
-                        "failed connections in total, since the last reboot or 'weir detach'",
-                        "PROXY  TARGET  WHY     CONNECTIONS",
-                        "web    -       denied            4");
+                        "FAILED CONNECTIONS OF  TARGET  WHY     CONNECTIONS",
+                        "web                    -       denied            4",
+                        "these are totals since the last reboot or 'weir detach'");
     }
 
     @Test

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.doctor;
 
-import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,14 +37,16 @@ class UnhealthyTargetsTest {
     }
 
     @Test
-    void a_pool_without_a_usable_target_is_a_problem_and_reported_targets_are_left_out() {
-        assertThat(examine(2, 2, "", Set.of(List.of("web", "10.0.0.2:80"))))
-                .containsExactly(problem(FAILS + ", and its pool has no usable target" + REMEDY));
+    void targets_that_the_doctor_has_already_reported_are_left_out() {
+        assertThat(examine(2, 2, "", Set.of(List.of("web", "10.0.0.2:80")))).containsExactly(warning(FAILS + REMEDY));
     }
 
     @Test
-    void a_pool_that_rejects_its_clients_is_left_to_the_data_path_checks() {
-        assertThat(examine(1, 1, ":when-no-target :reject", Set.of())).containsExactly(warning(FAILS + REMEDY));
+    void a_node_without_an_admin_api_is_skipped() {
+        String checked =
+                "{:proxies [{:name \"web\" :listen {:port 80} :health-check {} :default-target \"10.0.0.1:80\"}]}";
+        assertThat(UnhealthyTargets.examine(ConfigFile.parse(checked, "weir.edn"), Set.of()))
+                .isEmpty();
     }
 
     @Test

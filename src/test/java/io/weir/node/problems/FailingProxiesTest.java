@@ -35,6 +35,7 @@ class FailingProxiesTest {
     private final FailingProxies failing = new FailingProxies(counts, new FailureLog(failures));
     private String mode = "nat";
     private String address = ":address \"" + Hosts.VIP + "\"";
+    private String port = "80";
     private Reason weight = new Reason.Configured();
     private Map<String, VipRole> roles = Map.of();
 
@@ -108,6 +109,16 @@ class FailingProxiesTest {
     }
 
     @Test
+    void a_port_range_is_reported_for_unanswered_connections_but_not_for_closed_ports() {
+        port = "\"10000-10100\"";
+        at(0);
+        fail(100, Failure.REFUSED, 1);
+        assertThat(at(2)).isEmpty();
+        fail(3, Failure.UNANSWERED, 2);
+        assertThat(at(3)).hasSize(1);
+    }
+
+    @Test
     void direct_server_return_is_not_reported() {
         mode = "dsr";
         at(0);
@@ -175,8 +186,8 @@ class FailingProxiesTest {
 
     private List<Outage> at(int second) {
         Desired desired = ConfigFile.parse("""
-                {:proxies [{:name "web" :mode :%s :listen {:interfaces ["eth0"] %s :port 80} :default-target "10.0.0.1:80"}]}
-                """.formatted(mode, address), "weir.edn");
+                {:proxies [{:name "web" :mode :%s :listen {:interfaces ["eth0"] %s :port %s} :default-target "10.0.0.1:80"}]}
+                """.formatted(mode, address, port), "weir.edn");
         Proxy proxy = desired.proxies().getFirst();
         TargetStatus target =
                 new TargetStatus(proxy.targets().findFirst().orElseThrow(), Optional.empty(), 1, 1, weight);
