@@ -60,9 +60,9 @@ public final class RouteKeys {
     /** Parses {@code :target} or its synonym {@code :targets}. Generated configurations use {@code :targets}. */
     private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Group> value) {
         Optional<Group> one = keys.key("target", "the route's backend servers: one or more TARGETs")
-                .maybe(group, "required, unless you write `:targets`", _ -> Optional.empty());
+                .maybe(group, "required", _ -> Optional.empty());
         Optional<Group> several =
-                keys.key("targets", "synonym for `:target`").maybe(group, "none", value.andThen(Optional::of));
+                keys.key("targets", "another spelling of `:target`").maybe(group, "none", value.andThen(Optional::of));
         if (keys.has("target") == keys.has("targets")) {
             return keys.refuse(
                     keys.has("target")
