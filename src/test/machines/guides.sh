@@ -59,6 +59,7 @@ follow troubleshooting 2
 kill "$requests"
 expect_output '192.0.2.9:[0-9]+ > 192.0.2.80:80 .* => .* forwarded'
 follow troubleshooting 3
+type_on client "ip neigh show 192.0.2.80 | grep -F $(in_machine "$(master)" cat /sys/class/net/eth0/address)"
 
 for fault in "${FAULTS[@]}"; do
     "stage_$fault"
@@ -67,6 +68,18 @@ for fault in "${FAULTS[@]}"; do
     echo "        $fault: $(grep -m 1 -E "${SIGNS[$fault]}" "$OUTPUT" | tr -s ' ')"
     undo_faults
 done
+
+# The getting started guide's options for virtual machines, in a network without multicast.
+replace_machine lb-1 251 clients
+replace_machine lb-2 252 clients
+type_on "lb-1 lb-2" "sudo apt install ./weir_*.deb keepalived"
+type_on lb-1 "$(block getting-started sh 2 | grep -m 1 'weir setup') --unicast --vm-timers
+    systemctl restart weir keepalived; weir cluster invite >invitation"
+type_on lb-2 "$(<"$SHARED/home/invitation") --yes; systemctl restart weir keepalived"
+type_on "lb-1 lb-2" "grep unicast_peer /etc/keepalived/keepalived.conf"
+await_command "lb-1 lb-2" "weir doctor"
+kill_machine "$(master)"
+await "the backup of the unicast pair has taken over" serves
 
 through_old() { in_machine client curl -sf --max-time 3 http://192.0.2.250/; }
 boot old 250 clients
