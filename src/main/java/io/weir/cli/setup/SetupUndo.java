@@ -96,7 +96,7 @@ public final class SetupUndo {
                         copy.map(kept -> "  restore " + file + " from " + kept).orElse("  remove " + file)));
         after.forEach(command -> lines.add("  " + String.join(" ", command)));
         lines.add(
-                "Connections through this host end, unless a peer with Weir takes them over. The current files are kept with the suffix .old.");
+                "Connections through this host end, unless a peer with Weir takes them over. The current files are kept with the suffix .old, or .old.2 and so on.");
         record.program()
                 .ifPresent(program -> lines.add(
                         "Services and VIPs that were added in Weir end too, unless you have added them to the files of "

@@ -255,9 +255,15 @@ public final class IneffectiveSettings {
 
     private void commonSourceAddresses() {
         if (!desired.settings().sourceAddresses().isEmpty()
+                && !proxiesAreInRevisions()
                 && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
             warn("settings.source-addresses", NO_SOURCE);
         }
+    }
+
+    /** Whether the file leaves the proxies to the shared configuration, as on a node that has joined a cluster. */
+    private boolean proxiesAreInRevisions() {
+        return desired.settings().revisions() && desired.proxies().isEmpty();
     }
 
     private void sourceNetworks() {
@@ -302,6 +308,7 @@ public final class IneffectiveSettings {
         boolean offOnPurpose = !(lines.at("settings.health-check-enabled") instanceof Edn.Nil);
         if (!desired.settings().control().health().enabled()
                 && !offOnPurpose
+                && !proxiesAreInRevisions()
                 && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))
                 && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
             warn("settings.health-check-defaults", "a check by these" + NEVER);

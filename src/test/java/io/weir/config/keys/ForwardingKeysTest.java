@@ -147,6 +147,17 @@ class ForwardingKeysTest {
     }
 
     @Test
+    void settings_for_proxies_cause_no_warning_if_the_proxies_are_in_the_shared_configuration() {
+        String text =
+                "{:proxies [] :settings {:revisions %s :source-addresses [\"192.0.2.81\"] :health-check-defaults {:type :tcp}}}";
+
+        assertThat(ConfigFile.read(text.formatted(false), "weir.edn").warnings().toString())
+                .contains("settings.source-addresses: does nothing", "settings.health-check-defaults");
+        assertThat(ConfigFile.read(text.formatted(true), "weir.edn").warnings().toString())
+                .doesNotContain("settings.source-addresses", "settings.health-check-defaults");
+    }
+
+    @Test
     void the_on_idle_option_causes_a_warning_only_if_the_proxy_does_not_listen_on_tcp() {
         assertThat(file("", "V4", ":on-idle :reset").warnings()).isEmpty();
         assertThat(file(":protocols [:udp]", "V4", ":on-idle :reset").warnings())
