@@ -98,7 +98,8 @@ public final class ProxyKeys {
         Optional<Group> defaultGroup = keys.key("default-target", "backend servers: a TARGET, or a vector of them")
                 .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
         List<SourceRoute> bySource = keys.key(
-                        "source-routes", "other targets for certain clients: a vector of SOURCE-ROUTE; the longest matching prefix wins")
+                        "source-routes",
+                        "other targets for certain clients: a vector of SOURCE-ROUTE; the longest matching prefix wins")
                 .maybe(kinds.sourceRoutes, "none", proxy -> CommonKinds.some(proxy.sourceRoutes()))
                 .orElse(List.of());
         List<SniRoute> byName = keys.key("sni-routes", "vector of SNI-ROUTE")
