@@ -4,40 +4,20 @@ package io.weir.cli.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cli.ExitCode;
-import io.weir.cli.FakeCommandServices;
 import io.weir.config.ConfigFile;
 import io.weir.model.Settings;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the options of {@code weir setup} for clouds. The host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1. */
-class SetupCloudTest {
+class SetupCloudTest extends SetupFixture {
 
     private static final String SERVICE = "--vip 10.0.0.80 -t 10.0.0.1:80 ";
     private static final String PAIR = SERVICE + "--mode full-nat --peer 10.0.0.252 ";
-
-    private final FakeCommandServices services = new FakeCommandServices();
-    private final StringWriter out = new StringWriter();
-
-    @TempDir
-    private Path etc;
-
-    private int setup(String options) {
-        PrintWriter writer = new PrintWriter(out, true);
-        return new Cli(services, writer, writer).run(("setup --yes --etc " + etc + " " + options).split(" +"));
-    }
-
-    private String written(String file) {
-        return services.written.getOrDefault(etc.resolve(file), "");
-    }
 
     @ParameterizedTest
     @CsvSource({"aws, /usr/lib/weir/clouds/aws", "/usr/local/bin/move, /usr/local/bin/move"})

@@ -9,32 +9,13 @@ import io.weir.config.ConfigFile;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code weir setup} for servers on the load balancers. The host has 192.0.2.1 on eth0 and 10.0.0.251 on eth1. */
-class SetupNodesAsBackendsTest {
-
-    private final FakeCommandServices services = new FakeCommandServices();
-    private final StringWriter out = new StringWriter();
-
-    @TempDir
-    private Path etc;
-
-    private int setup(String options) {
-        PrintWriter writer = new PrintWriter(out, true);
-        return new Cli(services, writer, writer).run(("setup --yes --etc " + etc + " " + options).split(" +"));
-    }
-
-    private String written(String file) {
-        return services.written.getOrDefault(etc.resolve(file), "");
-    }
+class SetupNodesAsBackendsTest extends SetupFixture {
 
     @Test
     void both_nodes_of_a_full_nat_pair_can_be_backends_and_the_second_node_can_join() {

@@ -9,12 +9,8 @@ import io.weir.config.ConfigFile;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.Settings;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,25 +19,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests {@code weir setup} with BGP and a source network, the prefix from which the nodes take their source addresses
  * for full NAT. The host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1.
  */
-class SetupSourceNetworksTest {
+class SetupSourceNetworksTest extends SetupFixture {
 
     private static final String NODE = "--mode full-nat --vip 203.0.113.80 --peer 10.0.0.252 ";
     private static final String TWO_ARMS = NODE + "-t 10.0.0.1 --bgp 192.0.2.254 --bgp 10.0.0.254 ";
-
-    private final FakeCommandServices services = new FakeCommandServices();
-    private final StringWriter out = new StringWriter();
-
-    @TempDir
-    private Path etc;
-
-    private int setup(String options) {
-        PrintWriter writer = new PrintWriter(out, true);
-        return new Cli(services, writer, writer).run(("setup --yes --etc " + etc + " " + options).split(" +"));
-    }
-
-    private String written(String file) {
-        return services.written.getOrDefault(etc.resolve(file), "");
-    }
 
     private void assertSources(String address) {
         Settings settings =
