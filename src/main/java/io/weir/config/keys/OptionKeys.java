@@ -23,6 +23,14 @@ final class OptionKeys {
         this.keys = keys;
     }
 
+    boolean flag(String name, String meaning, ProxyOption<Boolean> option) {
+        return optional(name, meaning, Kind.flag(), option);
+    }
+
+    <E extends Enum<E>> E oneOf(String name, String meaning, ProxyOption<E> option) {
+        return optional(name, meaning, Kind.oneOf(option.defaultValue().getDeclaringClass()), option);
+    }
+
     <T> T optional(String name, String meaning, Kind<T> kind, ProxyOption<T> option) {
         T fallback = option.defaultValue();
         Object written = kind.write(fallback);

@@ -5,12 +5,9 @@ import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.Group;
-import io.weir.model.OnIdle;
-import io.weir.model.OnUnhealthy;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.StoredPersistence;
-import io.weir.model.UseBackups;
 import java.util.Optional;
 
 /** Declares a proxy's configuration keys for access control and target selection. */
@@ -70,30 +67,18 @@ public final class PoolKeys {
                 "minimum number of available primary targets; below it, Weir uses backup targets",
                 Kind.whole("targets are", 1, Group.MAX_TARGETS),
                 ProxyOption.MIN_TARGETS);
-        keys.optional(
-                "use-backups",
-                "use only the first available backup target, or all of them",
-                Kind.oneOf(UseBackups.class),
-                ProxyOption.USE_BACKUPS);
-        keys.optional(
-                "failback",
-                "switch back automatically when a primary target recovers",
-                Kind.flag(),
-                ProxyOption.FAILBACK);
+        keys.oneOf(
+                "use-backups", "use only the first available backup target, or all of them", ProxyOption.USE_BACKUPS);
+        keys.flag("failback", "switch back automatically when a primary target recovers", ProxyOption.FAILBACK);
         keys.optional(
                 "retries",
                 "how many other targets to try after a refused or unanswered SYN",
                 Kind.whole("retries are", 0, ProxyOption.MAX_RETRIES),
                 ProxyOption.RETRIES);
-        keys.optional(
-                "on-idle",
-                "`:reset` closes TCP connections that exceed the idle timeout",
-                Kind.oneOf(OnIdle.class),
-                ProxyOption.ON_IDLE);
-        keys.optional(
+        keys.oneOf("on-idle", "`:reset` closes TCP connections that exceed the idle timeout", ProxyOption.ON_IDLE);
+        keys.oneOf(
                 "on-unhealthy",
                 "keep or reset the TCP connections of a failed or removed target",
-                Kind.oneOf(OnUnhealthy.class),
                 ProxyOption.ON_UNHEALTHY);
         keys.maybe(
                 "allow",

@@ -4,9 +4,7 @@ import io.weir.config.keys.PoolKeys.Persistence;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
-import io.weir.model.Announce;
 import io.weir.model.CircuitBreaker;
-import io.weir.model.Encapsulation;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
@@ -20,7 +18,6 @@ import io.weir.model.ProxyProtocol;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
-import io.weir.model.WhenNoName;
 import io.weir.model.WhenNoTarget;
 import java.time.Duration;
 import java.util.List;
@@ -85,8 +82,7 @@ public final class ProxyKeys {
         Optional<Listen> listen =
                 keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.ALLOWED, Proxy::listen);
         OptionKeys options = new OptionKeys(keys);
-        options.optional(
-                "local-clients", "also serve clients that run on this host", Kind.flag(), ProxyOption.LOCAL_CLIENTS);
+        options.flag("local-clients", "also serve clients that run on this host", ProxyOption.LOCAL_CLIENTS);
         Targets kinds = targets(
                 listen,
                 options.maybe(
@@ -111,10 +107,9 @@ public final class ProxyKeys {
                 HELLO_TIMEOUT,
                 "3000",
                 ProxyOption.HELLO_TIMEOUT);
-        options.optional(
+        options.oneOf(
                 "when-no-name",
                 "what happens without a readable TLS ClientHello: use the default target, or reset the client",
-                Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
                         "session-persistence", "keep each client on one target: `true` or a PERSISTENCE map")
@@ -143,15 +138,11 @@ public final class ProxyKeys {
 
     /** Reads the keys that control how packets reach the targets. */
     private static void forwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
-        Mode mode = options.optional(
-                "mode",
-                "forwarding mode: destination NAT, full NAT or direct server return",
-                Kind.oneOf(Mode.class),
-                ProxyOption.MODE);
-        options.optional(
+        Mode mode = options.oneOf(
+                "mode", "forwarding mode: destination NAT, full NAT or direct server return", ProxyOption.MODE);
+        options.flag(
                 "hairpin",
                 "in `:nat` mode, apply source NAT to clients in the target's subnet, so that replies pass through Weir",
-                Kind.flag(),
                 ProxyOption.HAIRPIN);
         Optional<Boolean> crossFamily = options.maybe(
                 "cross-family",
@@ -174,16 +165,14 @@ public final class ProxyKeys {
                 Kind.oneOf(ProxyProtocol.class),
                 "none",
                 ProxyOption.PROXY_PROTOCOL);
-        options.optional(
+        options.oneOf(
                 "encapsulation",
                 "tunnel type in `:dsr` mode; `:none` forwards by MAC address",
-                Kind.oneOf(Encapsulation.class),
                 ProxyOption.ENCAPSULATION);
         options.optional("gue-port", "the targets' UDP port for `:gue`", Kind.port(), ProxyOption.GUE_PORT);
-        options.optional(
+        options.oneOf(
                 "announce",
                 "announce the VIP over BGP always, or only while a target is healthy",
-                Kind.oneOf(Announce.class),
                 ProxyOption.ANNOUNCE);
         if (header.isPresent()
                 && listen.filter(all -> !all.protocols().contains(Protocol.TCP)).isPresent()) {
@@ -194,8 +183,7 @@ public final class ProxyKeys {
 
     private static void perDatagram(
             Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen, boolean isPersistent) {
-        if (!options.optional(
-                "per-datagram", "balance each UDP datagram separately", Kind.flag(), ProxyOption.PER_DATAGRAM)) {
+        if (!options.flag("per-datagram", "balance each UDP datagram separately", ProxyOption.PER_DATAGRAM)) {
             return;
         }
         if (listen.filter(all -> !all.protocols().contains(Protocol.UDP)).isPresent()) {
