@@ -92,7 +92,7 @@ final class Connection {
         }
 
         boolean isDenied() {
-            return isBlocked || service.has(Feature.REJECT_NO_NAME) && kind != Kind.UDP && opening == Opening.PLAIN;
+            return isBlocked || service.features().stream().anyMatch(feature -> feature.refuses(this));
         }
 
         Route route() {

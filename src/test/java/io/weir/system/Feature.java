@@ -251,6 +251,14 @@ enum Feature {
         };
     }
 
+    /** Whether this feature makes Weir refuse the connection. No feature may refuse all of a service's connections. */
+    boolean refuses(Connection.Plan plan) {
+        return switch (this) {
+            case REJECT_NO_NAME -> plan.kind() != Connection.Kind.UDP && plan.opening() == Connection.Opening.PLAIN;
+            default -> false;
+        };
+    }
+
     /** Whether one service can combine these features and their dependencies. */
     static boolean areCompatible(Set<Feature> features) {
         Set<Feature> all = EnumSet.copyOf(features);
