@@ -4,6 +4,7 @@ package io.weir.cli.doctor;
 import static io.weir.node.host.Finding.warning;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.weir.admin.Rig;
 import io.weir.admin.StoppingRigs;
 import io.weir.config.ConfigFile;
@@ -13,7 +14,11 @@ import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.node.host.Finding;
 import io.weir.policy.HealthTrack.Status;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -54,6 +59,33 @@ class UnhealthyTargetsTest {
         assertThat(examine(20, 13, "", Set.of()))
                 .hasSize(11)
                 .endsWith(warning("3 more backends are unhealthy: 'weir health' lists all"));
+    }
+
+    /** After an upgrade, the node may still run the old version. The file is a recorded response of such a node. */
+    @Test
+    void the_unhealthy_targets_of_a_node_of_release_dce33878_are_listed() throws IOException {
+        byte[] health = Files.readAllBytes(Path.of("src/test/resources/io/weir/cli/doctor/health-dce33878.json"));
+        HttpServer node = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        node.createContext("/api/v1/health", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, health.length);
+                exchange.getResponseBody().write(health);
+            }
+        });
+        node.start();
+        try {
+            String text = """
+                    {:proxies [{:name "web" :listen {:port 80} :health-check {} :default-target "10.0.0.1:8080"}]
+                     :settings {:admin-api {:enabled true :port %d}}}
+                    """.formatted(node.getAddress().getPort());
+            assertThat(UnhealthyTargets.examine(ConfigFile.parse(text, "weir.edn"), Set.of()))
+                    .containsExactly(
+                            warning("the backend 10.0.0.1:8080 of web fails its health check (HTTP 500)" + REMEDY),
+                            warning("the backend 10.0.0.3:8081 of web fails its health check (connection refused)"
+                                    + REMEDY));
+        } finally {
+            node.stop(0);
+        }
     }
 
     /** Examines a node whose first {@code unhealthy} targets fail their checks. */
