@@ -32,6 +32,7 @@ public record Diagnosis(
         Supplier<Snapshot> snapshots, Inspection inspection, FailureLog failures, DataPathCounts counts) {
 
     private static final Duration RECENT = Duration.ofMinutes(5);
+    private static final String SEE_EXPLAIN = " ('weir explain' shows the address)";
 
     public List<FailureCount> failureCounts() {
         Snapshot snapshot = snapshots.get();
@@ -40,15 +41,24 @@ public record Diagnosis(
 
     /** Describes a failed connection. For NO_TARGET, prefers the more specific reason that the data path reported. */
     public String meaning(FailedConnection failed) {
+        return meaning(failed, SEE_EXPLAIN);
+    }
+
+    private String meaning(FailedConnection failed, String sourceHint) {
         return failed.reason()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)
                 .filter(reason -> !reason.equals("no_target"))
                 .map(Explainer.REFUSALS::get)
-                .orElseGet(() -> meaning(failed.failure(), failed.proxy()));
+                .orElseGet(() -> meaning(failed.failure(), failed.proxy(), sourceHint));
     }
 
     /** Describes a kind of failure for a proxy. The likeliest cause of a missing reply depends on the proxy's mode. */
     public String meaning(Failure failure, Optional<String> proxy) {
+        return meaning(failure, proxy, SEE_EXPLAIN);
+    }
+
+    /** @param sourceHint tells the reader where to find the source address of full NAT */
+    private String meaning(Failure failure, Optional<String> proxy, String sourceHint) {
         if (failure != Failure.UNANSWERED) {
             return failure.meaning();
         }
@@ -59,7 +69,8 @@ public record Diagnosis(
                     case DSR ->
                         "the handshake did not complete: the server lacks the VIP or its tunnel ('weir backend' prints what it needs), or is down";
                     case FULL_NAT ->
-                        "no reply: the server is down, or it blocks or has no route to Weir's source address ('weir explain' shows the address)";
+                        "no reply: the server is down, or it blocks or has no route to Weir's source address"
+                                + sourceHint;
                 })
                 .orElse(failure.meaning());
     }
@@ -78,7 +89,8 @@ public record Diagnosis(
                         failed.vip().equals(question.vip()) && failed.time().isAfter(since))
                 .collect(Collectors.groupingBy(
                         failed -> failed.failure().text()
-                                + failed.target().map(target -> " at " + target).orElse("") + ": " + meaning(failed),
+                                + failed.target().map(target -> " at " + target).orElse("") + ": "
+                                + meaning(failed, ""),
                         LinkedHashMap::new,
                         Collectors.counting()))
                 .entrySet()

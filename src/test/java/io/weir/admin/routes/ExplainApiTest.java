@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import io.weir.stats.Failure;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class ExplainApiTest {
+
+    @Test
+    void the_list_of_failed_connections_refers_to_explain_but_an_explanation_does_not_refer_to_itself() {
+        try (Rig rig = new Rig(Rig.OPEN, Rig.WEB.replace(":name \"web\"", ":name \"web\" :mode :full-nat"))) {
+            for (Failure failure : Failure.values()) {
+                rig.failures.add(failure, 40_000, Instant.now());
+            }
+            assertThat(rig.get("/api/v1/connections/failed").body()).contains("'weir explain' shows the address");
+            assertThat(rig.get("/api/v1/explain?client=198.51.100.7&vip=192.0.2.80:80")
+                            .body())
+                    .contains("has no route to Weir's source address")
+                    .doesNotContain("weir explain");
+        }
+    }
+}
