@@ -48,7 +48,17 @@ final class VipRoles {
             countRefused();
             return Optional.empty();
         }
-        return words.group(1).equals("GROUP") ? Optional.empty() : reported(words.group(2), reported.get(), now);
+        if (words.group(1).equals("GROUP")) {
+            return Optional.empty();
+        }
+        String instance = words.group(2);
+        if (reported.get() != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
+            // keepalived has started again, and reports all its instances now. Its file may have other ones than
+            // before.
+            VipRole known = roles.get(instance);
+            restore(known == null ? Map.of() : Map.of(instance, known));
+        }
+        return reported(instance, reported.get(), now);
     }
 
     Optional<VipNotice> reported(String instance, Told reported, long now) {

@@ -64,6 +64,18 @@ class VipWatchTest {
     }
 
     @Test
+    void the_instances_of_a_stopped_keepalived_are_forgotten_when_it_starts_with_other_instances() throws Exception {
+        try (VipWatch watch = watch();
+                FileChannel keepalived = keepalived()) {
+            send(keepalived, "INSTANCE \"VI_1\" MASTER 100", "INSTANCE \"VI_2\" BACKUP 100");
+            send(keepalived, "INSTANCE \"VI_1\" STOP 100", "INSTANCE \"VI_2\" STOP 100");
+            awaitRoles(watch, "{VI_1=stopped, VI_2=stopped}");
+            send(keepalived, "INSTANCE \"clients\" BACKUP 100", "INSTANCE \"VI_2\" BACKUP 100");
+            awaitRoles(watch, "{VI_2=backup, clients=backup}");
+        }
+    }
+
+    @Test
     void malformed_lines_are_ignored_and_later_lines_are_processed() throws Exception {
         try (VipWatch watch = watch();
                 FileChannel keepalived = keepalived()) {
