@@ -2,94 +2,23 @@
 package io.weir;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
-import io.weir.cli.commands.Cli;
-import io.weir.cli.local.LocalServices;
 import io.weir.cli.setup.SetupUndo;
 import io.weir.config.ConfigFile;
-import io.weir.config.setup.Network;
-import io.weir.model.Cidr;
 import io.weir.model.Desired;
-import io.weir.model.IpAddress;
 import io.weir.model.Settings;
 import io.weir.testing.Run;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests {@code weir setup --from} and {@code weir setup --undo} on a host with HAProxy and keepalived. */
-class SwitchoverTest {
-
-    private static final String HAPROXY = "listen web\nmode tcp\nbind 192.0.2.80:80\nserver a 192.0.2.21:80\n";
-    private static final String NGINX =
-            "events {}\nstream { server { listen 192.0.2.80:80; proxy_pass 192.0.2.21:80; } }\n";
-    private static final String EMPTY = "{:proxies []}\n";
-    private static final String KEEPALIVED = """
-            vrrp_script check_proxy {
-                script "/usr/bin/pgrep -x haproxy"
-                weight 2
-            }
-            vrrp_script check_disk {
-                script "/usr/bin/true"
-            }
-            vrrp_track_process balancer {
-                process haproxy
-            }
-            vrrp_instance one {
-                interface lo
-                virtual_router_id 5
-                advert_int 2
-                virtual_ipaddress {
-                    192.0.2.80/24
-                }
-                virtual_ipaddress_excluded {
-                    2001:DB8:0::80
-                }
-                track_script {
-                    check_proxy
-                    check_disk
-                }
-                track_process { balancer }
-                notify_master "/usr/bin/true"
-            }
-            virtual_server 192.0.2.80 53 {
-                protocol UDP
-                real_server 192.0.2.22 53 {
-                }
-            }
-            """;
-
-    @TempDir
-    private Path etc;
-
-    private final StringWriter out = new StringWriter();
-    private final StringWriter err = new StringWriter();
-    private CommandServices services = new LocalServices();
-    private Path keepalived;
-
-    @BeforeEach
-    void writeFiles() throws IOException {
-        services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251"));
-        write("haproxy/haproxy.cfg", HAPROXY);
-        write("weir/weir.edn", EMPTY);
-        keepalived = write("keepalived/keepalived.conf", KEEPALIVED);
-        Files.setPosixFilePermissions(keepalived, PosixFilePermissions.fromString("rw-------"));
-    }
+/** Tests {@code weir setup --from}. */
+class SwitchoverTest extends SwitchoverFixture {
 
     @Test
     void setup_changes_keepalived_to_track_weir_instead_of_haproxy() throws IOException {
@@ -126,7 +55,7 @@ class SwitchoverTest {
         assertThat(etc.resolve("weir/weir.edn")).content().contains("192.0.2.21");
         assertThat(keepalived).content().contains("weir_ready", "weir_vips").doesNotContain("nginx");
         assertThat(out.toString()).contains("systemctl disable --now nginx");
-        assertThat(new SetupUndo(etc).plan()).contains("  systemctl enable --now nginx");
+        assertThat(new SetupUndo(etc, services).plan()).contains("  systemctl enable --now nginx");
         assertThat(setup("--undo")).as(err.toString()).isZero();
         assertThat(keepalived).hasContent(original);
         assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
@@ -165,7 +94,7 @@ class SwitchoverTest {
         assertThat(etc.resolve("weir/weir.edn")).hasContent(configuration);
         assertThat(etc.resolve("weir/keyring")).hasContent(keys);
         assertThat(keepalived).content().contains("weir_ready", "weir_vips").doesNotContain("haproxy");
-        assertThat(new SetupUndo(etc).plan()).contains("  systemctl enable --now haproxy");
+        assertThat(new SetupUndo(etc, services).plan()).contains("  systemctl enable --now haproxy");
     }
 
     @Test
@@ -249,6 +178,34 @@ class SwitchoverTest {
         assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.21, 192.0.2.90, true",
+        "10.0.0.21, 192.0.2.80, true", // the VIP
+        "10.0.0.21, 10.0.1.90, true", // another subnet of the same interface
+        "10.0.0.21, 10.0.0.90, false",
+        "10.7.0.21, 192.0.2.90, true", // the server is behind a router on eth1
+        "10.7.0.21, 10.0.1.90, false",
+        "10.0.0.251, 192.0.2.90, false" // the server is this host
+    })
+    void setup_warns_with_and_without_from_if_the_source_address_is_outside_the_subnet_towards_the_servers(
+            String server, String source, boolean warns) throws IOException {
+        services = with("network", _ -> hostWith("192.0.2.251", "10.0.0.251", "10.0.1.251"));
+        write("haproxy/haproxy.cfg", HAPROXY.replace("192.0.2.21", server));
+        String plain = "--mode full-nat --vip 192.0.2.80 --target " + server + ":80";
+        for (String options : List.of("--from " + etc.resolve("haproxy/haproxy.cfg"), plain)) {
+            assertThat(setup((options + " --dry-run --peer 192.0.2.252 --source-address " + source).split(" ")))
+                    .as(err.toString())
+                    .isZero();
+        }
+
+        assertThat(out.toString().lines().filter(line -> line.contains(" is outside ")))
+                .hasSize(warns ? 2 : 0)
+                .allSatisfy(line -> assertThat(line)
+                        .startsWith("warning: the source address " + source + " is outside 10.0.0.0/24")
+                        .endsWith("through eth1 of this host"));
+    }
+
     @Test
     void a_single_host_without_keepalived_can_use_its_own_address_as_the_source() throws IOException {
         Files.delete(keepalived);
@@ -292,118 +249,11 @@ class SwitchoverTest {
         assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
     }
 
-    @Test
-    void undo_restores_the_original_files_even_after_two_setups() throws IOException {
-        switchOver();
-        switchOver("--peer", "192.0.2.2");
-        String edited = Files.readString(etc.resolve("weir/weir.edn")) + ";; edited\n";
-        write("weir/weir.edn", edited);
-
-        assertThat(setup("--undo", "--dry-run")).isZero();
-        assertThat(etc.resolve("weir/keyring")).exists();
-        assertThat(setup("--undo")).as(err.toString()).isZero();
-
-        assertThat(keepalived).hasContent(KEEPALIVED);
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(keepalived)))
-                .isEqualTo("rw-------");
-        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
-        assertThat(etc.resolve("weir/keyring")).doesNotExist();
-        assertThat(etc.resolve("weir/weir.edn.old.3")).hasContent(edited);
-        assertThat(setup("--undo")).isOne();
-        assertThat(err.toString()).contains("nothing to undo");
-    }
-
-    @Test
-    void undo_runs_all_its_steps_in_order_even_if_one_command_fails() {
-        switchOver();
-        List<String> commands = new ArrayList<>();
-        CommandServices services = with("run", arguments -> {
-            String command = String.join(" ", ((List<?>) arguments[0]).toArray(String[]::new));
-            boolean isRestored = Run.status("grep", "-q", "weir_ready", keepalived.toString()) != 0;
-            commands.add(command + (isRestored ? " (old file)" : ""));
-            return Optional.of(command + ": failed").filter(_ -> command.endsWith("haproxy"));
-        });
-
-        assertThatThrownBy(() -> new SetupUndo(etc).run(services, true, new PrintWriter(out)))
-                .isInstanceOfSatisfying(
-                        CommandFailure.class,
-                        failure -> assertThat(failure.problems()).contains("systemctl enable --now haproxy: failed"));
-        assertThat(commands)
-                .containsExactly(
-                        "systemctl stop keepalived",
-                        "systemctl disable --now weir",
-                        "weir detach --force",
-                        "systemctl enable --now haproxy (old file)",
-                        "systemctl start keepalived (old file)");
-    }
-
-    @Test
-    void undo_changes_nothing_if_a_backup_is_missing_or_the_setup_record_is_damaged() throws IOException {
-        switchOver();
-        Files.delete(etc.resolve("keepalived/keepalived.conf.old"));
-        assertThat(setup("--undo")).isOne();
-        assertThat(err.toString()).contains("keepalived.conf.old is missing");
-
-        write("weir/setup-record", "weir-setup 1\ncreated weir/weir.edn\ncreated haproxy/haproxy.cfg\n");
-        assertThat(setup("--undo")).isOne();
-        assertThat(err.toString()).contains("setup-record:3");
-        assertThat(etc.resolve("weir/weir.edn")).content().contains("192.0.2.21");
-    }
-
-    private CommandServices with(String name, Function<Object[], Object> replacement) {
-        CommandServices real = services;
-        return (CommandServices) Proxy.newProxyInstance(
-                CommandServices.class.getClassLoader(),
-                new Class<?>[] {CommandServices.class},
-                (_, method, arguments) ->
-                        method.getName().equals(name) ? replacement.apply(arguments) : method.invoke(real, arguments));
-    }
-
-    private static Network hostWith(String... addresses) {
-        return new Network() {
-            @Override
-            public String hostName() {
-                return "lb-1";
-            }
-
-            @Override
-            public List<Held> addresses() {
-                return Stream.of(addresses)
-                        .map(IpAddress::parse)
-                        .map(address -> new Held("eth0", address, new Cidr(address, 24)))
-                        .toList();
-            }
-
-            @Override
-            public Optional<String> interfaceTo(IpAddress address) {
-                return Optional.of("eth0");
-            }
-        };
-    }
-
     /** Returns keepalived's warnings about its file. Line numbers are removed, because the setup shifts the lines. */
     private List<String> complaints() {
         return Run.shell("keepalived --config-test -f " + keepalived + " 2>&1 || true")
                 .lines()
                 .map(line -> line.replaceFirst("\\(.*Line [0-9]+\\) ", ""))
                 .toList();
-    }
-
-    private void switchOver(String... options) {
-        String[] from = {"--from", etc.resolve("haproxy/haproxy.cfg").toString()};
-        assertThat(setup(Stream.concat(Stream.of(from), Stream.of(options)).toArray(String[]::new)))
-                .as(err.toString())
-                .isZero();
-    }
-
-    private int setup(String... options) {
-        return new Cli(services, new PrintWriter(out, true), new PrintWriter(err, true))
-                .run(Stream.concat(Stream.of("setup", "--etc", etc.toString(), "--yes"), Stream.of(options))
-                        .toArray(String[]::new));
-    }
-
-    private Path write(String name, String text) throws IOException {
-        Files.createDirectories(etc.resolve(name).getParent());
-        return Files.writeString(etc.resolve(name), text);
     }
 }

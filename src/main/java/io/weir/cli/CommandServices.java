@@ -7,6 +7,7 @@ import io.weir.model.Settings;
 import io.weir.node.Daemon;
 import io.weir.node.RunRequest;
 import io.weir.node.host.Finding;
+import io.weir.node.state.StateFiles;
 import java.io.Console;
 import java.nio.file.Path;
 import java.util.List;
@@ -67,6 +68,11 @@ public interface CommandServices {
 
     /** Whether a node with these settings would start from a stored configuration revision instead of its file. */
     boolean hasStoredRevision(Settings settings);
+
+    /** Names the files in which the node with this pin path stores its state. */
+    default StateFiles stateFiles(Path pinPath) {
+        return StateFiles.of(pinPath);
+    }
 
     /** Returns the configuration to run: the stored revision if {@code :revisions} is on, otherwise {@code own}. */
     Desired served(Desired own, Path file);

@@ -166,6 +166,7 @@ final class SetupCommand extends Subcommand {
         Setup setup = setup();
         SetupFiles files = new SetupFiles(etc, setup);
         files.requireValid(services());
+        setup.sourceWarnings().forEach(out()::println);
         setup.timerAdvice().ifPresent(out()::println);
         return write(files, nextSteps(setup, true));
     }
@@ -230,7 +231,7 @@ final class SetupCommand extends Subcommand {
         refuseIf(
                 hasOptionsOtherThan("undo"),
                 "--undo takes only --etc, --dry-run and --yes: leave the other options out");
-        SetupUndo steps = new SetupUndo(etc);
+        SetupUndo steps = new SetupUndo(etc, services());
         steps.plan().forEach(out()::println);
         if (dryRun) {
             return ExitCode.DONE;
@@ -242,7 +243,7 @@ final class SetupCommand extends Subcommand {
             out().println("nothing was changed");
             return ExitCode.DONE;
         }
-        return steps.run(services(), isForThisHost(), out());
+        return steps.run(isForThisHost(), out());
     }
 
     private int switchOver(Path file) {
@@ -253,8 +254,10 @@ final class SetupCommand extends Subcommand {
         Switchover switchover = new Switchover(services(), Switchover.readIntact(services(), file, out()), etc);
         Optional<IpAddress> peer =
                 SetupQuestions.addresses("--peer", peers).stream().findFirst();
-        SetupFiles files = switchover.files(peer, shared, SetupQuestions.addresses("--source-address", sources));
+        List<IpAddress> addresses = SetupQuestions.addresses("--source-address", sources);
+        SetupFiles files = switchover.files(peer, shared, addresses);
         files.requireValid(services());
+        switchover.checkSources(addresses, peer).forEach(out()::println);
         return write(files, switchover.steps(peer, shared));
     }
 

@@ -6,6 +6,7 @@ import io.weir.cli.Configuration;
 import io.weir.cli.ExitCode;
 import io.weir.config.importer.Dialect;
 import io.weir.config.setup.Setup;
+import io.weir.config.setup.SourceWarnings;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
@@ -205,6 +206,7 @@ public final class SetupFiles {
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }
+        warnings.addAll(SourceWarnings.outsideSubnet(desired, services.network()));
         List<IpAddress> defaultSources = desired.settings().sourceAddresses();
         for (Proxy proxy : desired.proxies()) {
             if (replacedProgram.isPresent()

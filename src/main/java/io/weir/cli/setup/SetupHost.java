@@ -3,12 +3,16 @@ package io.weir.cli.setup;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.config.setup.Network;
+import io.weir.linux.KernelException;
 import io.weir.linux.KernelFile;
 import io.weir.linux.files.OwnFiles;
+import io.weir.linux.net.Neighbours;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RoutingTable;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.node.host.HostAddresses;
+import io.weir.node.host.Reachability;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,15 +22,22 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** This host's network and files, for {@code weir setup}. */
 public final class SetupHost implements Network {
 
     static final String SERVICE_GROUP = "weir";
+
+    /** Long enough for two requests, which the kernel sends a second apart. */
+    private static final Duration NEIGHBOUR_TIMEOUT = Duration.ofMillis(1500);
 
     @Override
     public String hostName() {
@@ -54,6 +65,42 @@ public final class SetupHost implements Network {
                     .flatMap(Optional::stream)
                     .findFirst();
         }
+    }
+
+    /** A cached neighbour entry is not enough, because the address may be a VIP that no host has any more. */
+    @Override
+    public boolean isAnswered(IpAddress address, String interfaceName) {
+        int index = NetworkInterfaces.index(interfaceName).orElse(0);
+        try (Neighbours neighbours = new Neighbours()) {
+            Supplier<Optional<Neighbours.Entry>> entry = () -> neighbours.all().stream()
+                    .filter(one -> one.interfaceIndex() == index && Arrays.equals(one.address(), address.bytes()))
+                    .findFirst();
+            Optional<Neighbours.Entry> cached = entry.get();
+            if (cached.filter(one -> one.isFixed() || one.isManaged() || one.isLearned())
+                    .isPresent()) {
+                return cached.get().confirmed().isPresent(); // a probe would make it an ordinary entry
+            }
+            if (cached.filter(one -> !one.isUnresolved()).isPresent()) {
+                neighbours.probe(index, address.bytes(), cached.get().protocol());
+            } else {
+                neighbours.use(index, address.bytes());
+            }
+            long start = System.nanoTime();
+            while (entry.get().filter(one -> one.confirmed().isPresent()).isEmpty()) {
+                if (System.nanoTime() - start > NEIGHBOUR_TIMEOUT.toNanos()) {
+                    return false;
+                }
+                LockSupport.parkNanos(NEIGHBOUR_TIMEOUT.toNanos() / 30);
+            }
+            return true;
+        } catch (KernelException notRoot) {
+            return false; // any user may run --dry-run, but only root can send the request
+        }
+    }
+
+    @Override
+    public boolean accepts(Endpoint endpoint) {
+        return Reachability.of(endpoint).isEmpty();
     }
 
     /** Writes a configuration file, and keeps a backup of the previous one beside it. */

@@ -4,6 +4,9 @@ package io.weir.cli.setup;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.model.Desired;
+import io.weir.model.Settings;
+import io.weir.node.state.StateFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -19,18 +22,22 @@ import java.util.stream.Stream;
 
 /**
  * Implements {@code weir setup --undo}, which restores the files and services listed in a {@link SetupRecord}. It stops
- * keepalived and BIRD first and starts them last, so that a peer holds the VIPs in the meantime.
+ * keepalived and BIRD first and starts them last, so that a peer holds the VIPs in the meantime. It also renames the
+ * node's stored state, which would otherwise override the next setup.
  */
 public final class SetupUndo {
 
     private final Path etc;
+    private final CommandServices services;
     private final SetupRecord record;
+    private final List<Path> staleState;
     private final List<List<String>> before = new ArrayList<>();
     private final List<List<String>> after = new ArrayList<>();
 
     /** @throws CommandFailure if there is nothing to undo, or a backup file is missing */
-    public SetupUndo(Path etc) {
+    public SetupUndo(Path etc, CommandServices services) {
         this.etc = etc;
+        this.services = services;
         this.record = SetupRecord.read(etc);
         if (!Files.exists(record.file())) {
             throw new CommandFailure(
@@ -46,7 +53,44 @@ public final class SetupUndo {
                                     "nothing was changed, because " + kept + " is missing: put the earlier " + file
                                             + " there, or remove its line from " + record.file());
                         }));
+        this.staleState = findStaleState();
         planCommands();
+    }
+
+    /** Finds the stored state that the restored configuration does not use. If that file is invalid, all state stays. */
+    private List<Path> findStaleState() {
+        Path file = etc.resolve("weir/weir.edn");
+        Optional<Desired> restored = record.copies()
+                .getOrDefault(file, Optional.of(file))
+                .map(this::load)
+                .orElseGet(() -> Optional.of(new Desired(List.of(), Settings.DEFAULT)));
+        StateFiles files = services.stateFiles(
+                load(file).map(Desired::settings).orElse(Settings.DEFAULT).pinPath());
+        List<Path> stale = new ArrayList<>();
+        restored.filter(desired -> !desired.settings().revisions()).ifPresent(desired -> {
+            stale.addAll(files.revisions());
+            if (desired.proxies().isEmpty()) {
+                stale.addAll(files.services());
+            }
+        });
+        if (record.copies().containsKey(fileOf("keepalived"))) { // it reports its roles again when it starts
+            stale.add(files.roles());
+        }
+        return stale;
+    }
+
+    private Optional<Desired> load(Path file) {
+        try {
+            return Optional.of(services.load(file).desired());
+        } catch (CommandFailure invalid) {
+            return Optional.empty();
+        }
+    }
+
+    private List<Path> existingStaleState() {
+        return staleState.stream()
+                .filter(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS))
+                .toList();
     }
 
     private void planCommands() {
@@ -58,6 +102,7 @@ public final class SetupUndo {
             before.add(List.of("systemctl", "disable", "--now", "weir"));
             before.add(List.of("weir", "detach", "--force"));
         } else {
+            before.add(List.of("systemctl", "stop", "weir")); // the data path keeps forwarding
             after.add(List.of("systemctl", "restart", "weir"));
         }
         Path addresses = AddressFile.in(etc);
@@ -91,6 +136,7 @@ public final class SetupUndo {
     public List<String> plan() {
         List<String> lines = new ArrayList<>();
         before.forEach(command -> lines.add("  " + String.join(" ", command)));
+        existingStaleState().forEach(file -> lines.add("  rename " + file + " to " + SetupHost.freeCopyName(file)));
         record.copies()
                 .forEach((file, copy) -> lines.add(
                         copy.map(kept -> "  restore " + file + " from " + kept).orElse("  remove " + file)));
@@ -110,14 +156,18 @@ public final class SetupUndo {
     /**
      * Runs all steps of the undo. It continues after a failed command, because a half-restored host serves no clients.
      *
-     * @param runsCommands whether to run commands as well as restore files. It is false if the files are outside /etc,
-     *     where no service reads them.
+     * @param runsCommands whether to run commands and rename the stored state. It is false if the files are outside
+     *     /etc, where no service reads them.
      * @return the exit code
      */
-    public int run(CommandServices services, boolean runsCommands, PrintWriter out) {
+    public int run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
         if (runsCommands) {
             before.forEach(command -> services.run(command).ifPresent(failures::add));
+            for (Path file : existingStaleState()) {
+                restore(file, Optional.empty());
+                out.println("renamed " + file);
+            }
         }
         for (Map.Entry<Path, Optional<Path>> file : new LinkedHashMap<>(record.copies()).entrySet()) {
             restore(file.getKey(), file.getValue());
@@ -127,7 +177,7 @@ public final class SetupUndo {
         if (runsCommands) {
             after.forEach(command -> services.run(command).ifPresent(failures::add));
         } else {
-            out.println("No command was run, because --etc is not /etc.");
+            out.println("No command was run and no stored state was renamed, because --etc is not /etc.");
         }
         if (!record.file().toFile().delete()) {
             failures.add("cannot remove " + record.file() + ": remove it by hand");

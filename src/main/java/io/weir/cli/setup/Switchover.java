@@ -8,7 +8,9 @@ import io.weir.config.importer.Dialect;
 import io.weir.config.importer.Import;
 import io.weir.config.importer.Import.VrrpFile;
 import io.weir.config.setup.Network;
+import io.weir.config.setup.SourceWarnings;
 import io.weir.model.Cluster;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -68,12 +70,35 @@ public final class Switchover {
     }
 
     /**
+     * Checks that the source addresses are free and can move with the VIPs, and returns warnings.
+     *
+     * @throws CommandFailure if an address is unusable
+     */
+    public List<String> checkSources(List<IpAddress> sources, Optional<IpAddress> peer) {
+        sources.forEach(source -> requireMovable(source, peer));
+        List<IpAddress> taken = sources.stream()
+                .filter(source ->
+                        vrrp.filter(file -> file.addresses().contains(source)).isEmpty())
+                .filter(network::isTaken)
+                .toList();
+        // A peer that already runs Weir has the pair's source address while it is the master.
+        if (!taken.isEmpty()
+                && peer.filter(other ->
+                                network.accepts(new Endpoint(other, Optional.empty(), Cluster.DEFAULT.bindPort())))
+                        .isEmpty()) {
+            throw CommandFailure.usage("--source-address: another host already has " + taken.getFirst()
+                    + ": name a free address. If a peer with Weir has it as its source address, first make TCP port "
+                    + Cluster.DEFAULT.bindPort() + " of the --peer reachable");
+        }
+        return taken.stream().map(SourceWarnings::taken).toList();
+    }
+
+    /**
      * Creates Weir's files from the old load balancer's configuration. With a peer, they also set up a cluster.
      *
      * @param sources the default source addresses for full NAT. A host that joins gets them with the other settings
      */
     public SetupFiles files(Optional<IpAddress> peer, boolean isShared, List<IpAddress> sources) {
-        sources.forEach(source -> requireMovable(source, peer));
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("dns-cache-path", "\"/var/lib/weir/dns\"");
         settings.put("access-log", "{:enabled false :path \"/var/log/weir/access.log\"}");

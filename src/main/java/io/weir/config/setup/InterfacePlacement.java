@@ -63,7 +63,7 @@ record InterfacePlacement(
                 .filter(vip -> request.mode() == Mode.NAT
                         && request.targets(vip.family())
                                 .anyMatch(target -> !isHere(target, network)
-                                        && inNetworkOf(target.address(), network)
+                                        && network.subnetOf(target.address())
                                                 .filter(held ->
                                                         held.interfaceName().equals(clients.get(vip)))
                                                 .isPresent()))
@@ -74,7 +74,7 @@ record InterfacePlacement(
         Set<IpAddress> routed = request.vips().stream()
                 .filter(vip -> request.targets(vip.family())
                         .anyMatch(target -> target.zone().isEmpty()
-                                && inNetworkOf(target.address(), network).isEmpty()))
+                                && network.subnetOf(target.address()).isEmpty()))
                 .collect(Collectors.toSet());
         Optional<IpAddress> routerId = request.peering()
                 .flatMap(peering -> peering.routers().stream()
@@ -102,7 +102,7 @@ record InterfacePlacement(
     }
 
     private static IpAddress besideRouter(IpAddress router, Network network) {
-        return inNetworkOf(router, network)
+        return network.subnetOf(router)
                 .map(Held::address)
                 .filter(own -> !own.equals(router))
                 .orElseThrow(
@@ -124,7 +124,7 @@ record InterfacePlacement(
                     && request.sourceNetworks().stream().noneMatch(prefix -> prefix.contains(source))) {
                 sources.put(
                         source,
-                        inNetworkOf(source, network)
+                        network.subnetOf(source)
                                 .or(() -> routedByHook(source, request, network))
                                 .orElseThrow(() -> new SetupException("the source address " + source
                                         + " is not in any network of this host: name a free address in the backends' network"
@@ -175,7 +175,7 @@ record InterfacePlacement(
     }
 
     private static void requireHostAddress(IpAddress address, Network network, Part part) {
-        inNetworkOf(address, network).filter(held -> held.isReserved(address)).ifPresent(held -> {
+        network.subnetOf(address).filter(held -> held.isReserved(address)).ifPresent(held -> {
             throw new SetupException(
                     address + " is the " + (address.equals(held.network().address()) ? "network" : "broadcast")
                             + " address on " + held.interfaceName() + ", which no host can have: name another one",
@@ -234,7 +234,7 @@ record InterfacePlacement(
 
     /** Finds the interface on which a VIP's clients arrive. Tries the local subnets first, and then a route lookup. */
     private static String clients(IpAddress vip, Network network) {
-        return inNetworkOf(vip, network)
+        return network.subnetOf(vip)
                 .or(() -> network.addresses().stream()
                         .filter(held -> held.address().equals(vip))
                         .findFirst())
@@ -245,13 +245,6 @@ record InterfacePlacement(
                                 + ": name the one where clients come in with --interface",
                         Part.VIPS,
                         Part.INTERFACE));
-    }
-
-    private static Optional<Held> inNetworkOf(IpAddress address, Network network) {
-        return network.addresses().stream()
-                .filter(Held::hasNeighbours)
-                .filter(held -> held.network().contains(address))
-                .max(Comparator.comparing(held -> held.network().prefixLength()));
     }
 
     /** Returns this host's source address for traffic to the peer. VIPs and floating gateways are never chosen. */
@@ -297,7 +290,7 @@ record InterfacePlacement(
                             Part.GATEWAYS,
                             Part.TARGETS));
         }
-        return inNetworkOf(gateway, network)
+        return network.subnetOf(gateway)
                 .orElseThrow(() -> new SetupException(
                         "the gateway " + gateway
                                 + " is not in any network of this host: it must be in the backends' network",

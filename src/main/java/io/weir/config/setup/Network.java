@@ -5,6 +5,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,6 +30,31 @@ public interface Network {
      */
     default Optional<String> interfaceTo(Endpoint target) {
         return target.zone().or(() -> interfaceTo(target.address()));
+    }
+
+    /** Whether another host on the interface's link answers ARP or neighbour discovery for the address. */
+    default boolean isAnswered(IpAddress address, String interfaceName) {
+        return false;
+    }
+
+    /** Whether a TCP connection to the endpoint succeeds. */
+    default boolean accepts(Endpoint endpoint) {
+        return false;
+    }
+
+    /** Returns this host's address in the smallest subnet that contains {@code address}. */
+    default Optional<Held> subnetOf(IpAddress address) {
+        return addresses().stream()
+                .filter(held -> held.hasNeighbours() && held.network().contains(address))
+                .max(Comparator.comparing(held -> held.network().prefixLength()));
+    }
+
+    /** Whether another host in one of this host's subnets has the address. This can take two seconds. */
+    default boolean isTaken(IpAddress address) {
+        return !holds(address)
+                && subnetOf(address)
+                        .filter(held -> isAnswered(address, held.interfaceName()))
+                        .isPresent();
     }
 
     default boolean holds(IpAddress address) {

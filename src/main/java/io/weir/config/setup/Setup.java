@@ -91,6 +91,18 @@ public final class Setup {
                 .filter(_ -> request.isPair() && !request.cloud().hasVmTimers() && network.isVirtualMachine());
     }
 
+    /** Warns about source addresses that are in use. In a cloud, the network may answer ARP for any address. */
+    public List<String> sourceWarnings() {
+        return place.sources().keySet().stream()
+                .flatMap(source -> SourceWarnings.fixed(source, network)
+                        .filter(_ -> request.isPair())
+                        .or(() -> Optional.of(source)
+                                .filter(_ -> request.cloud().addressHook().isEmpty() && network.isTaken(source))
+                                .map(SourceWarnings::taken))
+                        .stream())
+                .toList();
+    }
+
     /** The text of {@code bird.conf}; empty without BGP. */
     public Optional<String> bird() {
         return request.peering()

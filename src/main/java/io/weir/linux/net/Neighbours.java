@@ -127,8 +127,13 @@ public final class Neighbours implements AutoCloseable {
      * address stays in use during the probe.
      */
     public void confirm(int interfaceIndex, byte[] address, int protocol) {
-        socket.change("probing a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
+        probe(interfaceIndex, address, protocol);
         manage(interfaceIndex, address, protocol); // restore the managed flag, which the state change cleared
+    }
+
+    /** Checks now whether a neighbour still has its cached MAC address. The entry is unconfirmed until it answers. */
+    public void probe(int interfaceIndex, byte[] address, int protocol) {
+        socket.change("probing a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
     }
 
     /** Turns a managed neighbour into a normal entry, which ages and expires when it is unused. */

@@ -3,6 +3,7 @@ package io.weir.cli.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.cli.FakeCommandServices;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +72,7 @@ class DistributionFilesTest {
                 created systemd/network/10-netplan-lo.network.d/weir-setup.conf
                 """);
         assertThat(SetupHost.birdFile(root.resolve("etc"))).isEqualTo(root.resolve("etc/bird.conf"));
-        assertThat(new SetupUndo(root.resolve("etc")).plan())
+        assertThat(new SetupUndo(root.resolve("etc"), new FakeCommandServices()).plan())
                 .contains("  systemctl stop bird", "  remove " + root.resolve(DROP_IN), "  systemctl start bird");
     }
 

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.setup;
+
+import io.weir.config.setup.Network.Held;
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Warns about source addresses of full NAT that are probably mistakes. They are not refused, because this host cannot
+ * see the servers' routes, or why another host has an address.
+ */
+public final class SourceWarnings {
+
+    private SourceWarnings() {}
+
+    /** Returns one warning for each source address to which a server can reply only by a special route. */
+    public static List<String> outsideSubnet(Desired desired, Network network) {
+        Map<IpAddress, String> warnings = new LinkedHashMap<>();
+        for (Proxy proxy : desired.proxies()) {
+            for (IpAddress source : proxy.sourceAddresses(desired.settings())) {
+                if (proxy.option(ProxyOption.MODE) == Mode.FULL_NAT && !isRouted(source, desired.settings(), network)) {
+                    remoteServers(proxy, network)
+                            .filter(server -> server.address().family() == source.family())
+                            .flatMap(server -> outsideSubnet(source, server, network).stream())
+                            .findFirst()
+                            .ifPresent(warning -> warnings.putIfAbsent(source, warning));
+                }
+            }
+        }
+        return List.copyOf(warnings.values());
+    }
+
+    /** Whether BGP or the address hook creates the route to a source address. */
+    private static boolean isRouted(IpAddress source, Settings settings, Network network) {
+        return settings.isInSourceNetwork(source)
+                || (settings.addressHook().isPresent()
+                        && network.subnetOf(source).isEmpty());
+    }
+
+    private static Stream<Endpoint> remoteServers(Proxy proxy, Network network) {
+        return proxy.targets()
+                .flatMap(target -> target.destination() instanceof Destination.Fixed(Endpoint endpoint)
+                        ? Stream.of(endpoint)
+                        : Stream.empty())
+                .filter(server -> !server.address().isLoopback() && !network.holds(server.address()));
+    }
+
+    /** A server behind a router can reply to any subnet of the interface that leads to it. */
+    private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
+        Optional<Held> own = network.subnetOf(server.address());
+        Optional<String> link = own.map(Held::interfaceName).or(() -> network.interfaceTo(server));
+        List<Held> subnets = own.map(List::of)
+                .orElseGet(() -> network.addresses().stream()
+                        .filter(held -> link.equals(Optional.of(held.interfaceName())))
+                        .filter(held -> held.hasNeighbours() && held.address().family() == source.family())
+                        .toList());
+        if (subnets.stream().anyMatch(held -> held.network().contains(source))) {
+            return Optional.empty();
+        }
+        return subnets.stream()
+                .findFirst()
+                .map(held -> "warning: the source address " + source + " is outside " + held.network()
+                        + ", the subnet that leads to the server " + server.scopedAddress()
+                        + ": name a free address in that subnet with --source-address, or route the server's replies to "
+                        + source + " through " + held.interfaceName() + " of this host");
+    }
+
+    /** Returns the warning for a source address that {@link Network#isTaken} by another host. */
+    public static String taken(IpAddress source) {
+        return "warning: another host already has the source address " + source
+                + ": name a free address with --source-address, unless that host is the peer and has it as Weir's source address";
+    }
+
+    /** Warns if a pair's source address is one of this host's own. Floating addresses are added without a subnet. */
+    static Optional<String> fixed(IpAddress source, Network network) {
+        return network.addresses().stream()
+                .filter(held -> held.address().equals(source) && held.hasNeighbours())
+                .findFirst()
+                .map(held -> "warning: this host has the source address " + source + " on " + held.interfaceName()
+                        + ", and the peer will add it too as the master: name a free address with --source-address,"
+                        + " unless keepalived has added it here");
+    }
+}

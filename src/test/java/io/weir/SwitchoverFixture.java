@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.CommandServices;
+import io.weir.cli.commands.Cli;
+import io.weir.cli.local.LocalServices;
+import io.weir.config.setup.Network;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.Settings;
+import io.weir.node.state.StateFiles;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code weir setup} with real files on a fake host that has HAProxy and keepalived. */
+abstract class SwitchoverFixture {
+
+    static final String HAPROXY = "listen web\nmode tcp\nbind 192.0.2.80:80\nserver a 192.0.2.21:80\n";
+    static final String NGINX = "events {}\nstream { server { listen 192.0.2.80:80; proxy_pass 192.0.2.21:80; } }\n";
+    static final String EMPTY = "{:proxies []}\n";
+    static final String KEEPALIVED = """
+            vrrp_script check_proxy {
+                script "/usr/bin/pgrep -x haproxy"
+                weight 2
+            }
+            vrrp_script check_disk {
+                script "/usr/bin/true"
+            }
+            vrrp_track_process balancer {
+                process haproxy
+            }
+            vrrp_instance one {
+                interface lo
+                virtual_router_id 5
+                advert_int 2
+                virtual_ipaddress {
+                    192.0.2.80/24
+                }
+                virtual_ipaddress_excluded {
+                    2001:DB8:0::80
+                }
+                track_script {
+                    check_proxy
+                    check_disk
+                }
+                track_process { balancer }
+                notify_master "/usr/bin/true"
+            }
+            virtual_server 192.0.2.80 53 {
+                protocol UDP
+                real_server 192.0.2.22 53 {
+                }
+            }
+            """;
+
+    @TempDir
+    Path etc;
+
+    final StringWriter out = new StringWriter();
+    final StringWriter err = new StringWriter();
+    CommandServices services = new LocalServices();
+    Path keepalived;
+
+    @BeforeEach
+    void writeFiles() throws IOException {
+        services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251"));
+        services = with("stateFiles", _ -> stateFiles());
+        write("haproxy/haproxy.cfg", HAPROXY);
+        write("weir/weir.edn", EMPTY);
+        keepalived = write("keepalived/keepalived.conf", KEEPALIVED);
+        Files.setPosixFilePermissions(keepalived, PosixFilePermissions.fromString("rw-------"));
+    }
+
+    CommandServices with(String name, Function<Object[], Object> replacement) {
+        CommandServices real = services;
+        InvocationHandler handler = (_, method, arguments) -> {
+            try {
+                return method.getName().equals(name) ? replacement.apply(arguments) : method.invoke(real, arguments);
+            } catch (InvocationTargetException failed) {
+                throw failed.getCause();
+            }
+        };
+        return (CommandServices) Proxy.newProxyInstance(
+                CommandServices.class.getClassLoader(), new Class<?>[] {CommandServices.class}, handler);
+    }
+
+    static Network hostWith(String... addresses) {
+        return new Network() {
+            @Override
+            public String hostName() {
+                return "lb-1";
+            }
+
+            @Override
+            public List<Held> addresses() {
+                return Stream.of(addresses)
+                        .map(IpAddress::parse)
+                        .map(address -> new Held(interfaceTo(address).orElseThrow(), address, new Cidr(address, 24)))
+                        .toList();
+            }
+
+            @Override
+            public Optional<String> interfaceTo(IpAddress address) {
+                return Optional.of(address.toString().startsWith("10.") ? "eth1" : "eth0");
+            }
+        };
+    }
+
+    void switchOver(String... options) {
+        String[] from = {"--from", etc.resolve("haproxy/haproxy.cfg").toString()};
+        assertThat(setup(Stream.concat(Stream.of(from), Stream.of(options)).toArray(String[]::new)))
+                .as(err.toString())
+                .isZero();
+    }
+
+    int setup(String... options) {
+        return new Cli(services, new PrintWriter(out, true), new PrintWriter(err, true))
+                .run(Stream.concat(Stream.of("setup", "--etc", etc.toString(), "--yes"), Stream.of(options))
+                        .toArray(String[]::new));
+    }
+
+    Path write(String name, String text) throws IOException {
+        Files.createDirectories(etc.resolve(name).getParent());
+        return Files.writeString(etc.resolve(name), text);
+    }
+
+    /** The real names of the state files, in a temporary directory. */
+    StateFiles stateFiles() {
+        StateFiles real = StateFiles.of(Settings.DEFAULT.pinPath());
+        UnaryOperator<Path> moved = file -> etc.resolve("state").resolve(file.getFileName());
+        return new StateFiles(
+                real.revisions().stream().map(moved).toList(),
+                real.services().stream().map(moved).toList(),
+                moved.apply(real.roles()));
+    }
+}

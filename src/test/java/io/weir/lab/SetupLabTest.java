@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how {@code weir setup} finds out that a source address is in use. */
+@LabTest
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SetupLabTest {
+
+    private final Lab lab = new Lab();
+    private Host lb;
+    private Host peer;
+    private String from;
+
+    @BeforeAll
+    void start() {
+        lb = lab.host("lb");
+        peer = lab.host("peer");
+        lab.link(lb, "eth0", peer, "eth0");
+        lab.link(lb, "eth1", peer, "eth1");
+        lb.address("eth0", "192.0.2.251/24");
+        lb.address("eth1", "10.0.0.251/24", "2001:db8::251/64");
+        peer.address("eth0", "192.0.2.252/24");
+        peer.address("eth1", "10.0.0.252/24", "2001:db8::252/64");
+        lb.run("mkdir " + lab.file("keepalived"));
+        lab.write(
+                "keepalived/keepalived.conf",
+                "vrrp_instance one {\ninterface eth0\nvirtual_ipaddress {\n192.0.2.80\n}\n}\n");
+        Path haproxy = lab.write("haproxy.cfg", "listen web\nmode tcp\nbind 192.0.2.80:80\nserver a 10.0.0.21:80\n");
+        from = "--from " + haproxy;
+    }
+
+    @AfterAll
+    void close() {
+        lab.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
+    void setup_with_from_refuses_a_second_address_of_the_peer(String source) {
+        Program.End end = setup(from, source);
+        assertThat(end.status()).isEqualTo(2);
+        assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
+    }
+
+    @Test
+    void setup_with_from_only_warns_if_the_peer_already_runs_weir() throws IOException {
+        try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
+            Program.End end = setup(from, "10.0.0.252");
+            assertThat(end.status()).isZero();
+            assertThat(end.output()).anyMatch(line -> line.startsWith("warning: another host already has"));
+        }
+    }
+
+    @Test
+    void an_address_that_the_peer_has_just_released_is_accepted() {
+        peer.address("eth1", "10.0.0.90/32");
+        assertThat(setup(from, "10.0.0.90").status()).isEqualTo(2);
+        peer.ip("address delete 10.0.0.90/32 dev eth1");
+        Program.End end = setup(from, "10.0.0.90");
+        assertThat(end.status()).as(end.toString()).isZero();
+        assertThat(end.output()).noneMatch(line -> line.contains("another host"));
+    }
+
+    @Test
+    void a_plain_setup_warns_about_a_second_address_of_either_host() {
+        String plain = "--mode full-nat --vip 192.0.2.80 --target 10.0.0.21:80";
+        assertThat(setup(plain, "10.0.0.252").output())
+                .anyMatch(line -> line.startsWith("warning: another host already has the source address 10.0.0.252"));
+        assertThat(setup(plain, "10.0.0.251").output())
+                .anyMatch(line -> line.startsWith("warning: this host has the source address 10.0.0.251 on eth1"));
+    }
+
+    private Program.End setup(String options, String source) {
+        return lb.weir("setup --dry-run --etc %s %s --peer 192.0.2.252 --source-address %s"
+                .formatted(lab.file(""), options, source)
+                .split(" "));
+    }
+}
