@@ -253,6 +253,7 @@ clean_up_after_removal() {
     # Delete the systemd-networkd files that hold a standalone node's VIPs, or each boot would add VIPs that may have moved to another host.
     unit_is_overridden || grep -ls '^Address=' /etc/systemd/network/*.network.d/weir-setup.conf | xargs rm -f
     if ! in_chroot; then
+        unit_is_overridden || rm -f /run/weir-vips.* # the records of weir-vips; rpm has no purge that could delete them later
         rm -f "$grant"
         rmdir "${grant%/*}" 2>/dev/null || true
         find /sys/fs/bpf -type d -empty -user weir -delete 2>/dev/null || true # empty custom pin paths

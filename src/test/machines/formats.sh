@@ -208,6 +208,7 @@ test_reinstallation() {
 
 test_removal() {
     local left
+    run '/usr/libexec/keepalived/weir-vips 192.0.2.80; ls /run/weir-vips.*' # as keepalived does in a pair
     run "$(remove_commands "$format")"
     lb ip address replace 192.0.2.80/32 dev eth0
     ! serves || fail "the data path still forwards after the removal"

@@ -169,12 +169,13 @@ lb mv /etc/weir/weir.edn.dpkg-old /etc/weir/weir.edn
 lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "with weir.edn put back: $(tail -n 5 "$SHARED/log")"
 serves >/dev/null || fail "the service does not serve with weir.edn put back"
 
+lb sh -ec '/usr/libexec/keepalived/weir-vips 192.0.2.80; ls /run/weir-vips.* >/dev/null' # as keepalived does in a pair
 lb sh -c 'echo "{" >>/etc/weir/weir.edn' # the pin path must be found despite the syntax error
 lb apt-get remove -y -q weir >"$SHARED/log" 2>&1 || fail "remove: $(tail -n 5 "$SHARED/log")"
 ! serves_any >/dev/null || fail "the data path still forwards after the package was removed"
 lb apt-get purge -y -q weir >"$SHARED/log" 2>&1 || fail "purge: $(tail -n 5 "$SHARED/log")"
 left=$(lb find / -xdev \( -path /proc -o -path /sys -o -path /shared \) -prune -o -name '*weir*' -print
-    lb sh -c 'ls -d /run/weir /sys/fs/bpf/weir*' 2>/dev/null || true
+    lb sh -c 'ls -d /run/weir* /sys/fs/bpf/weir*' 2>/dev/null || true
     lb getent passwd weir || true
     lb ip -o link | grep weir- || true)
 [[ -z $left ]] || fail "left after the purge: $left"
