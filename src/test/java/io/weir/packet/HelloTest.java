@@ -1,16 +1,19 @@
 package io.weir.packet;
 
+import static io.weir.packet.RandomHellos.mutated;
+import static io.weir.packet.RandomHellos.ofBrowser;
+import static io.weir.packet.RandomHellos.shuffled;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Hellos.Outcome;
+import io.weir.packet.RandomHellos.Part;
 import io.weir.packet.Transport.Tcp;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -27,8 +30,6 @@ import org.junit.jupiter.api.Test;
  */
 @KernelTest
 class HelloTest extends SurroundedTest {
-
-    private static final List<String> NAMES = List.of(Tenants.NAME, "WWW.example.com.", "example.org");
 
     private static DataPath path;
     private Story story;
@@ -325,8 +326,6 @@ class HelloTest extends SurroundedTest {
         }
     }
 
-    private record Part(int from, int to) {}
-
     /** Sends a ClientHello in parts. The target must receive all of it without a timeout or a retransmission. */
     private Outcome arrives(Random random, byte[] hello, List<Part> parts) {
         Conversation conversation = open(random, hello);
@@ -384,46 +383,6 @@ class HelloTest extends SurroundedTest {
     private static void assertNothingWaits() {
         assertThat(path.hellos().waiting()).as("hellos").isEmpty();
         assertThat(path.tables().read().halfOpen()).as("half-open flows").isEmpty();
-    }
-
-    private static byte[] ofBrowser(Random random, int keyShare) {
-        return ClientHello.records(
-                ClientHello.ofBrowser(NAMES.get(random.nextInt(NAMES.size())), keyShare, random),
-                random.nextBoolean() ? ClientHello.RECORD_MOST : random.nextInt(5, 300));
-    }
-
-    private static byte[] mutated(Random random) {
-        byte[] bytes = ofBrowser(random, 4);
-        for (int changes = random.nextInt(1, 4); changes > 0; changes--) {
-            int at = random.nextInt(bytes.length);
-            switch (random.nextInt(12)) {
-                case 0 -> random.nextBytes(bytes);
-                case 1 -> bytes = Arrays.copyOf(bytes, at + 1);
-                case 2 -> System.arraycopy(bytes, at + 1, bytes, at, bytes.length - at - 1);
-                case 3, 4 -> bytes[at] = 0;
-                case 5, 6 -> bytes[at]++;
-                case 7, 8 -> bytes[at]--;
-                default -> bytes[at] = (byte) random.nextInt();
-            }
-        }
-        return bytes;
-    }
-
-    /** Splits the bytes into three parts, adds up to three duplicate or overlapping parts, and shuffles all parts. */
-    private static List<Part> shuffled(Random random, byte[] bytes) {
-        Part middle = anyPart(random, bytes);
-        List<Part> parts =
-                new ArrayList<>(List.of(new Part(0, middle.from()), middle, new Part(middle.to(), bytes.length)));
-        for (int more = random.nextInt(4); more > 0; more--) {
-            parts.add(random.nextBoolean() ? parts.get(random.nextInt(3)) : anyPart(random, bytes));
-        }
-        Collections.shuffle(parts, random);
-        return parts;
-    }
-
-    private static Part anyPart(Random random, byte[] bytes) {
-        int[] ends = random.ints(2, 0, bytes.length).sorted().toArray();
-        return new Part(ends[0], ends[1]);
     }
 
     private void times(int cases, Seed.Case one) {

@@ -50,6 +50,7 @@ final class Rows {
                         PoolRows.all(),
                         RetryRows.all(),
                         CrossFamilyRows.all(),
+                        CrossFamilyHeaderRows.all(),
                         CrossFamilyIcmpRows.all(),
                         CrossFamilyFeatureRows.all(),
                         FragmentationRows.all(),

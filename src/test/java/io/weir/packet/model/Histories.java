@@ -7,18 +7,11 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 
 import io.weir.flow.FlowRecord;
-import io.weir.model.Cidr;
-import io.weir.model.ControlPlane.Rate;
-import io.weir.model.ControlPlane.RateLimits;
-import io.weir.model.HashSeed;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.NodeId;
-import io.weir.model.Protocol;
-import io.weir.model.Settings;
 import io.weir.packet.Packet;
 import io.weir.packet.PeerFlows;
 import io.weir.packet.Role;
-import io.weir.packet.Setup;
 import io.weir.packet.Side;
 import io.weir.packet.Tables;
 import io.weir.packet.Transport;
@@ -26,17 +19,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 
-/** Generates random configurations and packets. The packets use few addresses, so that many of them share a flow. */
+/** Generates random packets and peer reports. The packets use few addresses, so that many of them share a flow. */
 final class Histories {
 
-    private static final Role[] CLIENTS = {
+    static final Role[] CLIENTS = {
         Role.CLIENT,
         Role.OTHER_CLIENT,
         Role.FAR_CLIENT,
@@ -46,7 +35,7 @@ final class Histories {
         Role.ASIDE_CLIENT
     };
     private static final Role[] VIPS = {Role.VIP, Role.OTHER_VIP, Role.ANYWHERE};
-    private static final Role[] TARGETS = {
+    static final Role[] TARGETS = {
         Role.TARGET, Role.OTHER_TARGET, Role.THIRD_TARGET, Role.NARROW_TARGET, Role.UNLINKED_TARGET,
         Role.SILENT_TARGET, Role.REFUSED_TARGET, Role.OWN_TARGET, Role.TUNNELLED_TARGET, Role.UNROUTED_TARGET,
         Role.LOOPBACK_TARGET, Role.LINK_TARGET, Role.NEAR_LINK_TARGET
@@ -65,7 +54,6 @@ final class Histories {
     private final List<Family> families;
     private final int ports;
     private final int portsApart;
-    private final boolean small;
     private final List<byte[]> left = new ArrayList<>();
     private List<Packet> rest = List.of();
     private boolean restByTarget;
@@ -73,7 +61,6 @@ final class Histories {
     /** Creates a generator. If {@code small} is true, the flow table is so small that flows get evicted. */
     Histories(Random random, boolean small) {
         this.random = random;
-        this.small = small;
         this.clients = some(CLIENTS);
         this.vips = some(VIPS);
         this.families = small ? List.of(any(Family.values())) : some(Family.values());
@@ -90,108 +77,6 @@ final class Histories {
 
     /** A frame and the interface where it arrives. */
     record Arrival(boolean fromTargets, Side side, byte[] frame) {}
-
-    Setup setup() {
-        Setup setup = Setup.usual().withListeners(listeners());
-        for (int group = 0; group < 4; group++) {
-            setup = weights(setup, group);
-        }
-        for (int i = random.nextInt(5); i > 0; i--) {
-            Family family = any(Family.values());
-            setup = setup.with(new Setup.SourceRoute(
-                    chance(50) ? Setup.PROXY : Setup.OTHER_PROXY,
-                    any(CLIENTS).address(family),
-                    random.nextInt(family.bits() + 1),
-                    random.nextInt(4),
-                    chance(30)));
-        }
-        // Routes with the same prefix are merged into one.
-        setup = distinctRoutes(setup);
-        setup = setup.withBuckets(small ? 1 : 256)
-                .withHighWatermark(chance(20) ? random.nextInt(8) : Integer.MAX_VALUE);
-        setup = setup.withLimits(new RateLimits(limit(), limit()));
-        if (chance(20)) {
-            setup = setup.withGuards(
-                    new Settings.Guards(false, Optional.of(new HashSeed("0123456789abcdef" + random.nextInt()))));
-        }
-        return chance(30) ? setup.withTotals() : setup;
-    }
-
-    /**
-     * Returns a random rate limit with a probability of 15 %, and otherwise no limit. The limit's token bucket gains a
-     * whole number of tokens per half second.
-     */
-    private Optional<Rate> limit() {
-        return chance(15)
-                ? Optional.of(new Rate(1 + random.nextInt(2), 1 + random.nextInt(4), any(Rate.Count.values())))
-                : Optional.empty();
-    }
-
-    Setup weights(Setup setup, int group) {
-        Setup changed = setup;
-        for (Family family : Family.values()) {
-            Role[] targets = new Role[chance(10) ? 0 : 1 + random.nextInt(7)];
-            Arrays.setAll(targets, i -> chance(60) ? TARGETS[random.nextInt(3)] : any(TARGETS));
-            changed = changed.sending(group, family, targets);
-        }
-        Map<Integer, Boolean> withheld = new HashMap<>();
-        for (Role target : TARGETS) {
-            if (chance(25)) {
-                withheld.put(Setup.index(target, Family.V4), chance(50));
-                withheld.put(Setup.index(target, Family.V6), chance(50));
-            }
-        }
-        return changed.withWithheld(withheld);
-    }
-
-    private static Setup distinctRoutes(Setup setup) {
-        Setup result = new Setup(
-                setup.listeners(),
-                List.of(),
-                setup.slots(),
-                setup.seed(),
-                setup.events(),
-                setup.totals(),
-                setup.buckets(),
-                setup.highWatermark(),
-                setup.full(),
-                setup.limits(),
-                setup.withheld(),
-                setup.guards(),
-                List.of());
-        List<String> known = new ArrayList<>();
-        for (Setup.SourceRoute route : setup.routes()) {
-            String text = route.proxy() + " " + new Cidr(route.network(), route.bits());
-            if (!known.contains(text)) {
-                known.add(text);
-                result = result.with(route);
-            }
-        }
-        return result;
-    }
-
-    private List<Setup.Listener> listeners() {
-        List<Setup.Listener> listeners = new ArrayList<>();
-        for (Family family : Family.values()) {
-            listeners.add(listener(Optional.of(Role.VIP), family, Setup.PROXY));
-            listeners.add(listener(Optional.of(Role.OTHER_VIP), family, Setup.OTHER_PROXY));
-        }
-        listeners.add(listener(Optional.empty(), Family.V4, Setup.PROXY));
-        return listeners;
-    }
-
-    private Setup.Listener listener(Optional<Role> vip, Family family, int proxy) {
-        Set<Protocol> protocols = chance(80) ? Setup.both() : Set.of(any(Protocol.values()));
-        return new Setup.Listener(
-                vip.map(role -> role.address(family)),
-                Side.CLIENTS,
-                vip.map(Role::port).orElse(Role.ANYWHERE.port()),
-                protocols,
-                proxy,
-                random.nextInt(3),
-                chance(20),
-                vip.isPresent());
-    }
 
     /** Returns a random pause in seconds, up to five minutes. It has an extra 2 ms, so it never equals a timeout. */
     double pause() {

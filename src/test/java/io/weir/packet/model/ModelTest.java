@@ -91,7 +91,8 @@ class ModelTest {
     private void tell(DataPath path, int room, Random random) {
         boolean small = random.nextInt(4) == 0;
         Histories history = new Histories(random, small);
-        Setup setup = history.setup();
+        RandomSetups setups = new RandomSetups(random);
+        Setup setup = setups.setup(small);
         path.resize(room);
         path.tables().clear();
         path.install(setup);
@@ -111,7 +112,7 @@ class ModelTest {
                 path.tables().age(seconds);
                 model.memory.now += (long) (seconds * Setup.HZ);
             } else if (kind < 9) {
-                setup = history.weights(setup, random.nextInt(4));
+                setup = setups.weights(setup, random.nextInt(4));
                 path.install(setup);
                 model.install(setup);
             } else if (kind < 9 + tellers) {

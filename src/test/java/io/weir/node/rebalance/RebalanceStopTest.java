@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.rebalance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rebalances.RebalanceStatus;
+import io.weir.admin.Rebalances.RebalanceView;
+import io.weir.admin.Rebalances.RunningRebalance;
+import io.weir.admin.Rig;
+import io.weir.engine.DataplaneException;
+import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
+import io.weir.engine.image.TargetCounters;
+import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
+import io.weir.lab.Await;
+import io.weir.model.Desired;
+import io.weir.policy.HealthTrack;
+import io.weir.policy.VipRole;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.Failure;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests what stops a running rebalance, and that the original lookup table is restored afterwards. */
+class RebalanceStopTest extends RebalanceFixture {
+
+    @Test
+    void a_target_failure_immediately_cancels_the_temporary_weights_of_a_rebalance() {
+        RunningRebalance rebalance = steering();
+        rig.engine
+                .submit(new Event.ForceHealth("web", target(3), Optional.of(false)))
+                .join();
+        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(2050L, 2049L, 0L);
+        assertStopped(rebalance, "a target has failed");
+    }
+
+    @Test
+    void a_rebalance_stops_if_all_targets_fail_at_once() {
+        RunningRebalance rebalance = steering();
+        report(HealthTrack.Status.UNHEALTHY, 1, 2, 3);
+        assertStopped(rebalance, "a target has failed");
+        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(1367L, 1366L, 1366L);
+    }
+
+    @Test
+    void no_connection_is_reset_if_the_kernel_refuses_the_lookup_table_that_steers_new_connections() {
+        open(30, 30, 0);
+        RunningRebalance rebalance = start();
+        rig.dataplane.refuses = _ -> true;
+        assertStopped(rebalance, "new connections cannot be steered");
+        assertThat(rig.engine.state().steering()).isEmpty();
+    }
+
+    @Test
+    void a_failure_to_restore_the_original_lookup_table_is_reported_and_retried() {
+        int[] before = table();
+        RunningRebalance rebalance = steering();
+        open(0, 0, 30);
+        rig.dataplane.refuses = _ -> true;
+        RebalanceView result = rebalance.step(STEP_MS);
+        assertThat(result.status()).isEqualTo(RebalanceStatus.STOPPED);
+        assertThat(result.message()).contains("the connections are balanced; new connections may still be steered");
+        rig.dataplane.refuses = _ -> false;
+        awaitEngine();
+        assertThat(table()).isEqualTo(before);
+    }
+
+    @Test
+    void an_exception_ends_the_rebalance_and_restores_the_original_lookup_table() throws IOException {
+        int[] before = table();
+        open(30, 30, 0);
+        rig.flows.afterEnd = _ -> {
+            throw new DataplaneException("the flow table cannot be written", 0);
+        };
+        try (Socket _ = post("rate=50")) {
+            Await.until("a step has failed", () -> rig.openConnections() < 60);
+            awaitEnd();
+        }
+        assertThat(table()).isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "reload, configuration has changed",
+        "failover, VIP has moved",
+        "refusal, a new connection to 10.0.0.3:8080 has failed",
+        "shutdown, node is stopping"
+    })
+    void a_disruptive_event_stops_a_rebalance_and_restores_the_weights(String event, String message) {
+        int[] before = table();
+        RunningRebalance rebalance = steering();
+        switch (event) {
+            case "reload" -> configure(THREE + " :retries 1");
+            case "failover" -> rig.vips = Map.of("clients", new VipRole.Backup(1));
+            case "refusal" ->
+                rig.counted.failures.add(new DataPathCounts.Failures(
+                        new DataPathCounts.Place(proxyNumber(), index(3)), Failure.REFUSED, 1));
+            default -> rig.rebalancer.close();
+        }
+        assertStopped(rebalance, message);
+        assertThat(table()).isEqualTo(before);
+    }
+
+    @Test
+    void a_restart_restores_the_original_lookup_table_if_weir_was_killed_during_a_rebalance() {
+        int[] before = table();
+        steering();
+        Desired desired = rig.engine.state().desired().orElseThrow();
+        rig.engine.close();
+        assertThat(table()).isNotEqualTo(before);
+        try (Engine next = new Engine(rig.dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
+            next.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            next.submit(new Event.Apply(desired)).join();
+            assertThat(table()).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void a_rebalance_shows_in_the_status_and_blocks_a_second_rebalance_until_its_caller_disconnects()
+            throws IOException {
+        open(500, 500, 0);
+        try (Socket _ = post("rate=1")) {
+            Await.until(
+                    "the status shows the steering",
+                    () -> reasons()
+                            .equals(List.of(
+                                    "rebalancing: gets almost no new connections",
+                                    "rebalancing: gets almost no new connections",
+                                    "rebalancing: preferred for new connections")));
+            var second = rig.send("POST", PATH, Optional.empty());
+            assertThat(second.statusCode()).isEqualTo(409);
+            assertThat(second.body()).contains("another rebalance is running");
+        }
+        awaitEnd();
+        assertThat(reasons()).containsOnly("as configured");
+        assertThat(slots(3)).isEqualTo(1366);
+    }
+
+    /** Starts a rebalance through the admin API, and returns the socket without reading the response. */
+    private Socket post(String query) throws IOException {
+        URI api = URI.create(rig.admin.url());
+        Socket caller = new Socket(api.getHost(), api.getPort());
+        caller.getOutputStream()
+                .write(("POST " + PATH + "?" + query + " HTTP/1.1\r\nHost: " + api.getAuthority()
+                                + "\r\nContent-Length: 0\r\n\r\n")
+                        .getBytes(StandardCharsets.US_ASCII));
+        return caller;
+    }
+
+    private void awaitEnd() {
+        Await.until("the rebalance has ended", () -> rig.get(PATH).statusCode() == 200);
+    }
+
+    private List<String> reasons() {
+        return Rig.json(rig.get("/api/v1/health/web")).path("targets").findValuesAsText("reason");
+    }
+
+    /** Returns a rebalance that already steers new connections to target 3, but has reset no connection yet. */
+    private RunningRebalance steering() {
+        open(30, 30, 0);
+        RunningRebalance rebalance = start();
+        rebalance.step(0);
+        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(1L, 1L, 4097L);
+        return rebalance;
+    }
+
+    private void assertStopped(RunningRebalance rebalance, String message) {
+        RebalanceView view = rebalance.step(1000);
+        assertThat(view.status()).isEqualTo(RebalanceStatus.STOPPED);
+        assertThat(view.message()).contains(message);
+        assertThat(rig.openConnections()).isEqualTo(60);
+    }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet.model;
+
+import static io.weir.packet.model.Histories.CLIENTS;
+import static io.weir.packet.model.Histories.TARGETS;
+
+import io.weir.model.Cidr;
+import io.weir.model.ControlPlane.Rate;
+import io.weir.model.ControlPlane.RateLimits;
+import io.weir.model.HashSeed;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Protocol;
+import io.weir.model.Settings;
+import io.weir.packet.Role;
+import io.weir.packet.Setup;
+import io.weir.packet.Side;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+
+/** Generates random configurations for the packets of {@link Histories}. */
+record RandomSetups(Random random) {
+
+    /** If {@code small} is true, the flow table is so small that flows get evicted. */
+    Setup setup(boolean small) {
+        Setup setup = Setup.usual().withListeners(listeners());
+        for (int group = 0; group < 4; group++) {
+            setup = weights(setup, group);
+        }
+        for (int i = random.nextInt(5); i > 0; i--) {
+            Family family = any(Family.values());
+            setup = setup.with(new Setup.SourceRoute(
+                    chance(50) ? Setup.PROXY : Setup.OTHER_PROXY,
+                    any(CLIENTS).address(family),
+                    random.nextInt(family.bits() + 1),
+                    random.nextInt(4),
+                    chance(30)));
+        }
+        // Routes with the same prefix are merged into one.
+        setup = distinctRoutes(setup);
+        setup = setup.withBuckets(small ? 1 : 256)
+                .withHighWatermark(chance(20) ? random.nextInt(8) : Integer.MAX_VALUE);
+        setup = setup.withLimits(new RateLimits(limit(), limit()));
+        if (chance(20)) {
+            setup = setup.withGuards(
+                    new Settings.Guards(false, Optional.of(new HashSeed("0123456789abcdef" + random.nextInt()))));
+        }
+        return chance(30) ? setup.withTotals() : setup;
+    }
+
+    /**
+     * Returns a random rate limit with a probability of 15 %, and otherwise no limit. The limit's token bucket gains a
+     * whole number of tokens per half second.
+     */
+    private Optional<Rate> limit() {
+        return chance(15)
+                ? Optional.of(new Rate(1 + random.nextInt(2), 1 + random.nextInt(4), any(Rate.Count.values())))
+                : Optional.empty();
+    }
+
+    Setup weights(Setup setup, int group) {
+        Setup changed = setup;
+        for (Family family : Family.values()) {
+            Role[] targets = new Role[chance(10) ? 0 : 1 + random.nextInt(7)];
+            Arrays.setAll(targets, i -> chance(60) ? TARGETS[random.nextInt(3)] : any(TARGETS));
+            changed = changed.sending(group, family, targets);
+        }
+        Map<Integer, Boolean> withheld = new HashMap<>();
+        for (Role target : TARGETS) {
+            if (chance(25)) {
+                withheld.put(Setup.index(target, Family.V4), chance(50));
+                withheld.put(Setup.index(target, Family.V6), chance(50));
+            }
+        }
+        return changed.withWithheld(withheld);
+    }
+
+    private static Setup distinctRoutes(Setup setup) {
+        Setup result = new Setup(
+                setup.listeners(),
+                List.of(),
+                setup.slots(),
+                setup.seed(),
+                setup.events(),
+                setup.totals(),
+                setup.buckets(),
+                setup.highWatermark(),
+                setup.full(),
+                setup.limits(),
+                setup.withheld(),
+                setup.guards(),
+                List.of());
+        List<String> known = new ArrayList<>();
+        for (Setup.SourceRoute route : setup.routes()) {
+            String text = route.proxy() + " " + new Cidr(route.network(), route.bits());
+            if (!known.contains(text)) {
+                known.add(text);
+                result = result.with(route);
+            }
+        }
+        return result;
+    }
+
+    private List<Setup.Listener> listeners() {
+        List<Setup.Listener> listeners = new ArrayList<>();
+        for (Family family : Family.values()) {
+            listeners.add(listener(Optional.of(Role.VIP), family, Setup.PROXY));
+            listeners.add(listener(Optional.of(Role.OTHER_VIP), family, Setup.OTHER_PROXY));
+        }
+        listeners.add(listener(Optional.empty(), Family.V4, Setup.PROXY));
+        return listeners;
+    }
+
+    private Setup.Listener listener(Optional<Role> vip, Family family, int proxy) {
+        Set<Protocol> protocols = chance(80) ? Setup.both() : Set.of(any(Protocol.values()));
+        return new Setup.Listener(
+                vip.map(role -> role.address(family)),
+                Side.CLIENTS,
+                vip.map(Role::port).orElse(Role.ANYWHERE.port()),
+                protocols,
+                proxy,
+                random.nextInt(3),
+                chance(20),
+                vip.isPresent());
+    }
+
+    private boolean chance(int percent) {
+        return random.nextInt(100) < percent;
+    }
+
+    @SafeVarargs
+    private <T> T any(T... of) {
+        return of[random.nextInt(of.length)];
+    }
+}
