@@ -10,7 +10,7 @@
  * So only the master that announced the address last answers. Suppose that master A announced it after master B:
  *
  * 1. A neighbour asks for the address. A answers, and B drops the request.
- * 2. If the same neighbour asks again, B concludes that A has failed.
+ * 2. If the same neighbour asks again at least half a second later, B concludes that A has failed.
  * 3. B then answers all requests, until A announces the address again.
  *
  * Limits: B is not told when A releases the address, so a neighbour may have to ask twice after a brief takeover by A.
@@ -114,25 +114,34 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Whether a neighbour is asking for key->address for the first time. Each announcement by the other VRRP master
+ * Whether a neighbour is making its first attempt to resolve key->address. Each announcement by the other VRRP master
  * restarts the count. Returns false if the other master has not announced the address recently.
+ *
+ * A neighbour that gets no answer retries after about a second (RFC 4861 section 10, RFC 1122 section 2.3.2.1). A much
+ * earlier request is part of the same attempt. For example, Linux can send two solicitations at once for an IPv6
+ * gateway: one to resolve the address, and one to probe the router (rt6_probe).
  */
-static __always_inline bool is_first_request(const struct packet *packet, const struct ethhdr *ethernet,
+static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)
 {
 	const __u8 no_mac[ETH_ALEN] = {};
 	const __u32 *announced, *dropped;
-	__u32 time;
+	__u32 announcement_age, now;
 
 	set_origin(key, packet->interface, no_mac);
 	announced = bpf_map_lookup_elem(&announcements, key);
-	if (!announced || jiffies() - *announced > ANNOUNCEMENT_SECONDS * settings->hz)
+	if (!announced)
 		return false;
-	time = *announced;
+	now = jiffies();
+	announcement_age = now - *announced;
+	if (announcement_age > ANNOUNCEMENT_SECONDS * settings->hz)
+		return false;
 	set_origin(key, packet->interface, ethernet->h_source);
 	dropped = bpf_map_lookup_elem(&announcements, key);
-	if (!dropped || *dropped != time)
-		return !bpf_map_update_elem(&announcements, key, &time, BPF_ANY);
+	if (!dropped || now - *dropped > announcement_age)
+		return !bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
+	if (now - *dropped < settings->hz / 2)
+		return true;
 	set_origin(key, packet->interface, no_mac);
 	bpf_map_delete_elem(&announcements, key);
 	return false;
@@ -166,7 +175,7 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;
 	if (resolution == RESOLUTION_REQUEST)
-		return !packet->egress && is_first_request(packet, ethernet, &key, settings);
+		return !packet->egress && is_first_attempt(packet, ethernet, &key, settings);
 	note_announcement(packet, ethernet, &key);
 	return false;
 }

@@ -165,7 +165,7 @@ struct {
 
 /*
  * The time, in jiffies, when another host last announced one of this host's addresses by ARP or neighbour discovery.
- * See two_masters.h. Writer: data path.
+ * For a key with a neighbour's MAC, the time of that neighbour's first request. See two_masters.h. Writer: data path.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

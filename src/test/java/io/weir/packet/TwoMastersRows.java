@@ -44,11 +44,34 @@ final class TwoMastersRows {
                                     link.drops(link.request(TARGET));
                                     link.drops(link.request(OTHER_TARGET));
                                 }),
-                        dropping("a repeated request shows that the other master has failed", link -> {
+                        dropping("a retry after a second shows that the other master has failed", link -> {
                             link.passes(link.announcement(OTHER_MASTER));
                             link.drops(link.request(TARGET));
+                            link.ageAnnouncements(1);
                             link.passes(link.request(TARGET));
                             link.passes(link.request(OTHER_TARGET));
+                        }),
+                        dropping("two requests in quick succession are both left to the other master", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.ageAnnouncements(5);
+                            link.drops(link.request(TARGET));
+                            link.drops(link.request(TARGET));
+                            link.drops(link.request(OTHER_TARGET));
+                        }),
+                        dropping("frequent requests are answered half a second after the first one", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.drops(link.request(TARGET));
+                            link.ageAnnouncements(0.3);
+                            link.drops(link.request(TARGET));
+                            link.ageAnnouncements(0.3);
+                            link.passes(link.request(TARGET));
+                        }),
+                        dropping("a request after a new announcement does not count as a retry", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.drops(link.request(TARGET));
+                            link.ageAnnouncements(1);
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.drops(link.request(TARGET));
                         }),
                         dropping("this host answers requests again after its own announcement", link -> {
                             link.passes(link.announcement(OTHER_MASTER));
@@ -185,9 +208,9 @@ final class TwoMastersRows {
             }
         }
 
-        void ageAnnouncements(int seconds) {
+        void ageAnnouncements(double seconds) {
             BpfMap map = story.path().objects().map(MapShape.ANNOUNCEMENTS);
-            map.forEach((key, time) -> map.put(key, BpfMap.word(time.get(JAVA_INT, 0) - seconds * Setup.HZ)));
+            map.forEach((key, time) -> map.put(key, BpfMap.word(time.get(JAVA_INT, 0) - (int) (seconds * Setup.HZ))));
         }
 
         void passes(byte[] frame) {
