@@ -70,7 +70,7 @@ public final class ListenKeys {
         Optional<List<String>> interfaces = keys.key("interfaces", "interfaces that receive client traffic")
                 .maybe(
                         AT_LEAST_ONE,
-                        "interfaces in the VIP's subnet; if there are none, all interfaces with an IP address",
+                        "interfaces in the VIP's subnet (if there are none, all interfaces with an IP address)",
                         listen -> CommonKinds.some(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);

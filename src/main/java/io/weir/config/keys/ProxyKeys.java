@@ -89,13 +89,13 @@ public final class ProxyKeys {
                         "health-check",
                         "a HEALTH-CHECK map, which turns on checks for this proxy",
                         HealthCheckKeys.STRUCTURE.over(healthDefaults),
-                        "no checks, unless SETTINGS enables them",
+                        "no checks, unless `:health-check-enabled` is set",
                         ProxyOption.HEALTH_CHECK));
         Optional<Group> defaultGroup = keys.key("default-target", "backend servers: a TARGET, or a vector of them")
                 .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
         List<SourceRoute> bySource = keys.key(
                         "source-routes",
-                        "other targets for certain clients: a vector of SOURCE-ROUTE; the longest matching prefix wins")
+                        "vector of SOURCE-ROUTE maps, which choose targets by client address; the longest prefix wins")
                 .maybe(kinds.sourceRoutes, "none", proxy -> CommonKinds.some(proxy.sourceRoutes()))
                 .orElse(List.of());
         List<SniRoute> byName = keys.key("sni-routes", "vector of SNI-ROUTE")
