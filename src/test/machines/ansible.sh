@@ -150,7 +150,6 @@ follow automation 2
 expect_output '"changed" *: true'
 follow automation 3
 expect_output '"running" *: *true'
-[[ $(grep -c '^```sh$' docs/automation.md) == "${#followed[@]}" ]] || fail "docs/automation.md has a block that is not run"
-say "all blocks of docs/automation.md work"
+all_blocks automation | expect_followed
 type_on admin "ansible-doc -t role -r roles weir | grep weir_node_settings"
 say "ansible-doc lists the role's variables"

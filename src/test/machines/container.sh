@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Runs the image with Podman on Debian 13, using the unchanged files of packaging/container and the sh blocks of docs/containers.md. Tests
 # reloads, replacing the container during a download, and the failover of a pair with keepalived on the hosts. Also checks that each
-# capability and mount is needed.
+# capability and mount is needed, and takes over from the package of release 0.1.0, which the first run builds.
 #
 #   container.sh IMAGE     IMAGE is built by ./weir package --format image
 # shellcheck disable=SC2016 # the machine's shell expands the variables
@@ -59,7 +59,9 @@ debian_root trixie "$ROOT_OF_MACHINES"
 add_package "podman crun docker-compose" podman
 mkdir "$SHARED/home"
 cp "$IMAGE" "$SHARED/home/weir-1.oci.tar"
-cp packaging/container/{compose.yaml,weir.container} "$SHARED/"
+cp packaging/container/weir.container "$SHARED/"
+RELEASE=$(released_package dce33878)
+cp "$RELEASE" "$SHARED/release.deb"
 network
 boot client 9 clients
 boot web 21 clients
@@ -114,27 +116,49 @@ await "the target serves with all capabilities" serves
 
 download web
 on lb-1 'systemctl stop weir; systemctl start podman.socket'
+on lb-1 'podman run --rm --network none --entrypoint cat localhost/weir /usr/share/weir/container/compose.yaml >/shared/compose.yaml'
 compose up --detach
 before=$(container_id)
 await_command lb-1 'podman healthcheck run weir'
 compose up --detach --force-recreate
 [[ $(container_id) != "$before" ]] || fail "Compose kept the container"
 await_command lb-1 'podman healthcheck run weir'
-on lb-1 "$WEIR reload; $WEIR doctor"
-compose down
+on lb-1 "$WEIR doctor"
 downloaded "Compose took over, and replaced the container"
+reload=$(quoted containers 'docker exec')
+on lb-1 "sed -i 's/:port 80/:port 81/' /etc/weir/weir.edn; ${reload/docker/podman}"
+! serves || fail "the reload in the Compose container did not move the listener"
+on lb-1 "cp /shared/good.edn /etc/weir/weir.edn; ${reload/docker/podman}"
+compose down
+await "the data path forwards without a container" serves
 
-follow containers 4
+follow containers 5
 ! serves || fail "the data path still forwards after weir detach"
 refuses_to_start /proc/sys/net '\,^Volume=/proc,d' 'add --volume /proc/sys/net' # tested after the detach: only a first attach sets sysctls
 on lb-1 'ip address del 192.0.2.80/32 dev eth0; rm -r /etc/weir/*'
+
+# The package of release 0.1.0 leaves files that belong to the user weir, and connections in a table with another layout.
+on lb-1 'rm -r /etc/containers/systemd/* /run/weir/* /var/lib/weir/*; systemctl daemon-reload; apt-get install -y /shared/release.deb
+    weir setup --yes --mode full-nat --vip 192.0.2.80 --target 192.0.2.21:80; ip address add 192.0.2.80/32 dev eth0; systemctl restart weir'
+await "the package serves" serves
+download web
+on lb-1 'systemctl disable --now weir'
+refuses_to_start chown '' 'belongs to the user'
+chown=$(quoted containers chown)
+on lb-1 "$chown"
+refuses_to_start SYS_ADMIN '' CAP_SYS_ADMIN
+install_quadlet lb-1 ''
+follow containers 3
+on lb-1 "cmp $QUADLET /shared/weir.container; podman exec weir grep CapBnd /proc/1/status"
+expect_output 'CapBnd:.000000c000003000'
+downloaded "the container took over from the package of release 0.1.0"
 
 boot_container_host lb-2 252
 on lb-2 'podman load -i weir-1.oci.tar; mkdir /etc/weir'
 install_quadlet "lb-1 lb-2" 's/^#Volume/Volume/'
 on lb-1 "$SETUP --shared --mode full-nat --vip 192.0.2.80 --target 192.0.2.21:80 --peer 192.0.2.252; systemctl start weir; $WEIR cluster invite"
 on lb-2 "$SETUP --join 192.0.2.251 --token $(sed -n 's/.*--token //p' "$OUTPUT" | tail -n 1); systemctl start weir"
-follow containers 3
+follow containers 4
 on "lb-1 lb-2" 'systemctl start keepalived'
 await "the pair serves" serves
 await_command "lb-1 lb-2" "/usr/libexec/keepalived/weir-ready && $WEIR doctor"
@@ -151,5 +175,4 @@ cut "$master"
 await "$backup serves" serves
 downloaded "the master's container was replaced, and then its host died"
 
-[[ ${#followed[@]} == "$(grep -c '^```sh$' docs/containers.md)" ]] || fail "not all blocks of containers.md were run"
-say "all blocks of containers.md work"
+all_blocks containers | expect_followed

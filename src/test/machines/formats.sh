@@ -23,7 +23,7 @@ trap 'clean_up; rm -rf "$SHARED"' EXIT
 
 # For each format, the number of the sh block in install.md that installs Weir. The next block removes Weir.
 declare -A INSTALL_BLOCK=([deb]=1 [rpm]=3 [tarball]=5)
-[[ $(grep -c '^```sh$' docs/install.md) == 6 ]] || { echo "FAILED: docs/install.md has a block that is not run" >&2; exit 1; }
+[[ $(all_blocks install | wc -l) == 6 ]] || { echo "FAILED: docs/install.md has a block that is not run" >&2; exit 1; }
 
 say() { printf '%4d s  %s: %s\n' "$SECONDS" "$format" "$*"; }
 lb() { in_machine lb "$@"; }
@@ -242,4 +242,5 @@ for format in $FORMATS; do
         test_refused_removal
     fi
     test_removal
+    printf 'install %d\n' "${INSTALL_BLOCK[$format]}" $((INSTALL_BLOCK[$format] + 1)) >>"$FOLLOWED"
 done

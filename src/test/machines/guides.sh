@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs every sh block of the manual's guides on machines with the package. Also injects faults, which the troubleshooting guide must find.
+# Runs the commands of the manual's guides on machines with the package. Also injects faults, which the troubleshooting guide must find.
 #
-#   guides.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
+#   guides.sh [--all] PACKAGE [SUITE]     PACKAGE is the .deb that ./weir package builds; SUITE is bookworm or trixie
 #
-# Other scripts test these guides: moving-a-pair.md (migration.sh), kubernetes.md (kubernetes.sh), install.md (formats.sh),
-# containers.md (container.sh), automation.md (ansible.sh) and clouds.md (cloud.sh).
+# Some guides need other machines, and have their own scripts. --all runs those scripts too, which takes about an hour, and then fails if
+# any sh block in docs/ was not run. The .rpm, the tarball and the image must be in the directory of PACKAGE.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
+all=
+[[ $1 != --all ]] || { all=yes && shift; }
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
@@ -18,14 +20,56 @@ ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktem
 . src/test/machines/faults.sh
 trap 'clean_up; rm -rf "$SHARED"' EXIT
 
+# The sh blocks that other scripts run, as "PAGE N". Without --all, these blocks are not required.
+ELSEWHERE='^(automation|clouds|containers|install|kubernetes|moving-a-pair) |^upgrading 2$'
+
+# Prints the path of the only package in the directory of PACKAGE that matches a pattern.
+sibling_package() {
+    local found
+    found=$(compgen -G "${PACKAGE%/*}/$1") && [[ $found != *$'\n'* ]] && echo "$found" && return
+    echo "--all needs exactly one $1 in ${PACKAGE%/*}: build the packages with ./weir package, and remove older ones" >&2
+    return 2
+}
+
+# Runs another script of this directory. A failure is only recorded, so that one run reports all failures.
+failed=()
+run_script() {
+    echo "== $*"
+    FOLLOWED=$FOLLOWED "src/test/machines/$1" "${@:2}" || failed+=("$*")
+}
+
+run_other_scripts() {
+    run_script downgrade.sh "$PACKAGE" "$SUITE"
+    run_script migration.sh "$PACKAGE" "$SUITE"
+    run_script formats.sh "$PACKAGE" "$RPM" "$TARBALL" "$SUITE"
+    ROOT_OF_MACHINES='' run_script container.sh "$IMAGE" # Podman needs its own root file system, with Debian 13
+    run_script kubernetes.sh "$PACKAGE" "$SUITE"
+    run_script cloud.sh "$PACKAGE" aws "$SUITE"
+    run_script cloud.sh "$PACKAGE" hetzner "$SUITE"
+    run_script ansible.sh "$PACKAGE" "$SUITE"
+    # These scripts run commands from the guides' prose: apt remove, --allow-downgrades, a copied keyring, --gateway and weir backend.
+    run_script package.sh "$PACKAGE" "$SUITE"
+    run_script pair.sh "$PACKAGE" "$SUITE"
+    run_script pair.sh --one-card dsr "$PACKAGE" "$SUITE"
+}
+
+if [[ $all ]]; then
+    RPM=$(sibling_package "weir-*.$(uname -m).rpm")
+    TARBALL=$(sibling_package "weir-*-$(dpkg --print-architecture).tar.gz")
+    IMAGE=$(sibling_package "weir-*-$(dpkg --print-architecture).oci.tar")
+fi
+
 clean_up
 office "$PACKAGE"
 
 follow getting-started 1
 expect_output '^web-[12]$'
+type_on lb-1 "curl -f http://127.0.0.1:8081/ | grep -i '<html'
+    cp /etc/weir/addresses addresses; sed s/192.0.2.80/192.0.2.81/ addresses >>/etc/weir/addresses"
 kill_machine lb-1
 start lb-1
 await "the single node serves after a reboot" serves
+type_on lb-1 "ip address | grep -F 192.0.2.81/; ip address del 192.0.2.81/32 dev eth0; cat addresses >/etc/weir/addresses"
 type_on lb-1 "sudo weir setup --undo; ! ip address | grep -F 192.0.2.80/ && weir check | grep 'no proxy'"
 in_machine lb-1 apt-get purge -y -q weir >/dev/null
 follow getting-started 2
@@ -37,6 +81,16 @@ for block in 1 2 3 4 5 6; do
     await "the pair still serves" serves
 done
 
+# The guide reboots the host between the two commands of its last block.
+await_command lb-1 "weir standby"
+kill_machine lb-1
+start lb-1
+type_on lb-1 "! weir-ready && weir standby --off"
+await_command lb-1 weir-ready
+[[ $(master) == lb-2 ]] || fail "the rebooted host did not return as the backup"
+
+type_on lb-1 "weir target add web 192.0.2.23:8080"
+await_command lb-2 "weir status | grep -F 192.0.2.23:8080"
 follow recovery 1
 type_on lb-1 "weir target remove web 192.0.2.22:8080"
 follow recovery 2
@@ -53,6 +107,12 @@ follow upgrading 1
 type_on "lb-1 lb-2" "dpkg-query -W weir | grep later"
 serves >/dev/null || fail "the upgraded pair does not serve"
 
+# An error in weir.edn makes an upgrade fall back to the previous version. Then disable the fallback.
+type_on lb-1 "cp /etc/weir/weir.edn good.edn; echo '{' >/etc/weir/weir.edn
+    if dpkg -i weir_1.deb; then exit 1; fi; test -d /usr/lib/weir-previous; cat good.edn >/etc/weir/weir.edn
+    systemctl stop weir; rm -r /usr/lib/weir-previous; dpkg --configure weir; systemctl start weir"
+await_command lb-1 "weir cluster sync"
+
 while serves; do sleep 0.2; done >/dev/null &
 requests=$!
 follow troubleshooting 2
@@ -60,6 +120,7 @@ kill "$requests"
 expect_output '192.0.2.9:[0-9]+ > 192.0.2.80:80 .* => .* forwarded'
 follow troubleshooting 3
 type_on client "ip neigh show 192.0.2.80 | grep -F $(in_machine "$(master)" cat /sys/class/net/eth0/address)"
+type_on "$(master)" "weir explain 192.0.2.9 192.0.2.80:81 | grep not_service; weir cluster nodes | grep lb-2"
 
 for fault in "${FAULTS[@]}"; do
     "stage_$fault"
@@ -78,6 +139,13 @@ type_on lb-1 "$(block getting-started sh 2 | grep -m 1 'weir setup') --unicast -
 type_on lb-2 "$(<"$SHARED/home/invitation") --yes; systemctl restart weir keepalived"
 type_on "lb-1 lb-2" "grep unicast_peer /etc/keepalived/keepalived.conf"
 await_command "lb-1 lb-2" "weir doctor"
+
+# Restore the old pair's backup on this new pair. Only the backup has the third server, so a node that loses its state must ask its peer.
+follow recovery 2
+await_command lb-1 "weir status | grep -F 192.0.2.23:8080"
+type_on lb-2 "systemctl stop weir; rm -r /var/lib/weir; systemctl start weir"
+await_command lb-2 "weir status | grep -F 192.0.2.23:8080 && weir-ready"
+
 kill_machine "$(master)"
 await "the backup of the unicast pair has taken over" serves
 
@@ -100,6 +168,7 @@ for block in 1 2 3; do
     [[ $block != 2 ]] || type_on old "! systemctl is-active haproxy && weir connections | grep 192.0.2.9"
 done
 
-blocks=$(grep -h --exclude=moving-a-pair.md --exclude=kubernetes.md --exclude=clouds.md --exclude=containers.md --exclude=install.md --exclude=automation.md '^```sh$' docs/*.md | grep -c .)
-[[ $(printf '%s\n' "${followed[@]}" | sort -u | wc -l) == "$blocks" ]] || fail "not all $blocks blocks of the guides were run"
-echo "all $blocks blocks of the guides work"
+clean_up
+[[ -z $all ]] || run_other_scripts
+((${#failed[@]} == 0)) || { printf 'FAILED: %s\n' "${failed[@]}" >&2 && exit 1; }
+if [[ $all ]]; then all_blocks '*'; else all_blocks '*' | grep -vE "$ELSEWHERE"; fi | expect_followed

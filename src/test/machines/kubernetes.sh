@@ -261,6 +261,4 @@ cut_master
 await "the other host serves the ingress" served_by node-2 node-3
 say "the ingress keeps its targets if kubectl fails or finds no node, and after a failover"
 
-blocks=$(grep -c '^```sh$' docs/kubernetes.md)
-[[ $(printf '%s\n' "${followed[@]}" | grep -c '^kubernetes ') == "$blocks" ]] || fail "not all $blocks blocks of the guide were run"
-echo "all $blocks blocks of the guide work"
+all_blocks kubernetes | expect_followed

@@ -155,6 +155,16 @@ later_package() {
     rm -r "$files"
 }
 
+# released_package REVISION prints the path of that revision's .deb. The first call builds the package, which takes minutes.
+released_package() {
+    local tree=$PWD/target/upgrade/$1
+    if ! compgen -G "$tree/target/weir_*.deb" >/dev/null; then
+        [[ -d $tree ]] || git clone --quiet . "$tree" || return
+        git -C "$tree" checkout --quiet "$1" && "$tree/weir" package >&2 || return
+    fi
+    compgen -G "$tree/target/weir_*.deb"
+}
+
 # Waits up to a minute for a command to succeed.
 await() {
     local what=$1 until=$((SECONDS + 60))

@@ -174,7 +174,6 @@ type_on lb-1 "systemctl stop keepalived"
 await "HAProxy on lb-2 serves" answers 192.0.2.80:80 192.0.2.252
 verify_traffic
 
-blocks=$(grep -c '^```sh$' docs/moving-a-pair.md)
-[[ $(printf '%s\n' "${followed[@]}" | sort -u | grep -c moving-a-pair) == "$blocks" ]] || fail "docs/moving-a-pair.md has a block that is not run"
+all_blocks moving-a-pair | expect_followed
 command_for_traffic end
 wait "$clients"
