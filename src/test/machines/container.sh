@@ -34,8 +34,8 @@ compose() { type_on lb-1 "podman compose --file /shared/compose.yaml $*"; }
 # Runs a command on a host, and leaves only that command's output for expect_output.
 on() { : >"$OUTPUT" && type_on "$@"; }
 
-boot_container_host() {
-    SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 boot "$1" "$2" clients # a machine cannot write to cgroups of version 1
+boot_container_host() { # NAME HOST [replace_machine]
+    SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 "${3:-boot}" "$1" "$2" clients # a machine cannot write to cgroups of version 1
     # Podman's storage needs a tmpfs, because its overlay cannot be stacked on the machine's overlay. Kernel keyrings and the pids limit
     # are turned off, because the machine has no keyrings and may lack the pids cgroup controller.
     in_machine "$1" sh -ec 'mkdir -p /var/lib/containers; mount -t tmpfs storage /var/lib/containers
@@ -137,22 +137,6 @@ follow containers 5
 refuses_to_start /proc/sys/net '\,^Volume=/proc,d' 'add --volume /proc/sys/net' # tested after the detach: only a first attach sets sysctls
 on lb-1 'ip address del 192.0.2.80/32 dev eth0; rm -r /etc/weir/*'
 
-# The package of release 0.1.0 leaves files that belong to the user weir, and connections in a table with another layout.
-on lb-1 'rm -r /etc/containers/systemd/* /run/weir/* /var/lib/weir/*; systemctl daemon-reload; apt-get install -y /shared/release.deb
-    weir setup --yes --mode full-nat --vip 192.0.2.80 --target 192.0.2.21:80; ip address add 192.0.2.80/32 dev eth0; systemctl restart weir'
-await "the package serves" serves
-download web
-on lb-1 'systemctl disable --now weir'
-refuses_to_start chown '' 'belongs to the user'
-chown=$(quoted containers chown)
-on lb-1 "$chown"
-refuses_to_start SYS_ADMIN '' CAP_SYS_ADMIN
-install_quadlet lb-1 ''
-follow containers 3
-on lb-1 "cmp $QUADLET /shared/weir.container; podman exec weir grep CapBnd /proc/1/status"
-expect_output 'CapBnd:.000000c000003000'
-downloaded "the container took over from the package of release 0.1.0"
-
 boot_container_host lb-2 252
 on lb-2 'podman load -i weir-1.oci.tar; mkdir /etc/weir'
 install_quadlet "lb-1 lb-2" 's/^#Volume/Volume/'
@@ -174,5 +158,24 @@ has_vip "$master" || fail "replacing the master's container moved the VIP"
 cut "$master"
 await "$backup serves" serves
 downloaded "the master's container was replaced, and then its host died"
+
+# The package of release 0.1.0 leaves files that belong to the user weir, and connections in a table with another layout.
+cut lb-2
+boot_container_host lb-1 251 replace_machine
+in_machine client ip neighbour flush all
+on lb-1 'podman load -i weir-1.oci.tar; apt-get install -y /shared/release.deb
+    weir setup --yes --mode full-nat --vip 192.0.2.80 --target 192.0.2.21:80; ip address add 192.0.2.80/32 dev eth0; systemctl restart weir'
+await "the package serves" serves
+download web
+on lb-1 'systemctl disable --now weir'
+refuses_to_start chown '' 'belongs to the user'
+chown=$(quoted containers chown)
+on lb-1 "$chown"
+refuses_to_start SYS_ADMIN '' CAP_SYS_ADMIN
+install_quadlet lb-1 ''
+follow containers 3
+on lb-1 "cmp $QUADLET /shared/weir.container; podman exec weir grep CapBnd /proc/1/status"
+expect_output 'CapBnd:.000000c000003000'
+downloaded "the container took over from the package of release 0.1.0"
 
 all_blocks containers | expect_followed
