@@ -43,6 +43,7 @@ import io.weir.node.host.PinOwnership;
 import io.weir.node.host.ReadyFile;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.ServerMacs;
+import io.weir.node.host.StandbyFile;
 import io.weir.node.host.StateDirectory;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.operations.NodeStats;
@@ -237,7 +238,8 @@ public final class Node implements AutoCloseable {
         // 6. Start the tasks that need an active configuration.
         stateStore.start();
         pools.start(counts);
-        NodeOutages.connect(this, new VipOwnerRecord(RuntimeFile.HELD_VIPS.of(pinPath), pins.isAdopted()));
+        NodeOutages.connect(
+                this, new VipOwnerRecord(RuntimeFile.HELD_VIPS.of(pinPath), pins.isAdopted()), StandbyFile.of(pinPath));
         resources.add(outages, OutageWatch::close).start();
     }
 

@@ -9,6 +9,7 @@ import io.weir.model.Outage.Kind;
 import io.weir.node.host.Forwarding;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
+import io.weir.node.host.StandbyFile;
 import io.weir.node.host.UnansweredAddresses;
 import io.weir.node.peers.RevisionService;
 import io.weir.node.problems.BackupTraffic;
@@ -29,13 +30,13 @@ final class NodeOutages {
 
     private NodeOutages() {}
 
-    static void connect(Node node, VipOwnerRecord held) {
+    static void connect(Node node, VipOwnerRecord held, StandbyFile standby) {
         OutageWatch watch = node.outages();
         VipWatch vips = node.vips;
         MissingVips missing = new MissingVips(HeldVips::hasVrrpSocket, UnansweredAddresses::ask, held);
         BackupTraffic backup = new BackupTraffic(node.counts);
         PortShortage ports = new PortShortage(node.counts);
-        FailingProxies failing = new FailingProxies(node.counts, node.diagnosis.failures());
+        FailingProxies failing = new FailingProxies(node.counts, node.diagnosis.failures(), standby::exists);
         Supplier<HostAddresses> host = watch.oncePerPoll(HostAddresses::read);
         watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), host.get()))
                 .add(

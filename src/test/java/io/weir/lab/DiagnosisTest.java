@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.PinnedNode;
 import io.weir.testing.LabTest;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -57,6 +58,9 @@ class DiagnosisTest extends TraceCases {
             {:name "unseen" :listen {:address "192.0.2.80" :port 95} :default-target "10.80.1.2:95"}
             {:name "counted" :listen {:address "192.0.2.80" :port 98} :default-target "10.80.2.2:98"}
             {:name "short" :listen {:address "192.0.2.80" :port 97} :default-target "10.80.2.2:82" :udp-timeout-sec 1}
+            {:name "mute-sni" :listen {:address "192.0.2.80" :port 101} :default-target "10.80.1.2:101"
+             :sni-routes [{:sni-hostname "a.test" :target "10.80.1.2:101"}]}
+            {:name "mute-header" :listen {:address "192.0.2.80" :port 102} :default-target "10.80.1.2:101" :proxy-protocol :v2}
             """;
 
     private static Site site;
@@ -341,6 +345,43 @@ class DiagnosisTest extends TraceCases {
 
     @Test
     @Order(11)
+    void unanswered_connections_with_sni_routes_or_a_proxy_header_are_a_problem_until_one_succeeds()
+            throws IOException {
+        Host server = site.serverHost(1);
+        Tenant.start(server, "web1", 101);
+        server.run("nft 'table inet mute { chain in { type filter hook input priority 0; tcp dport 101 drop; }; }'");
+        byte[] hello = Visit.hello("a.test", 0);
+        Await.until("both proxies are reported", () -> {
+            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, 101)) { // Weir itself accepts this connection
+                visit.send(hello);
+                fail(Site.CLIENT_V4, 102);
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+            return failingProxies().containsAll(List.of("mute-sni", "mute-header"));
+        });
+
+        server.run("nft delete table inet mute");
+        for (int port : List.of(101, 102)) {
+            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, port)) {
+                visit.send(hello);
+                assertThat(visit.tenant(new byte[0])).isEqualTo("web1");
+            }
+        }
+        Await.until("neither is reported", () -> failingProxies().stream().noneMatch(name -> name.startsWith("mute")));
+    }
+
+    private static List<String> failingProxies() {
+        return console.get("status")
+                .path("outages")
+                .valueStream()
+                .filter(outage -> outage.path("kind").asText().equals("connections_fail"))
+                .map(outage -> outage.path("subject").asText())
+                .toList();
+    }
+
+    @Test
+    @Order(12)
     void commands_on_a_vrrp_backup_point_out_that_the_traffic_is_on_the_other_node() throws IOException {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" BACKUP 100\n", StandardOpenOption.WRITE);
         Await.until(

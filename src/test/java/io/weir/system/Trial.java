@@ -108,6 +108,9 @@ final class Trial {
         history.log("the nodes are ready");
         List<Service> services = site.scenario.services();
         services.forEach(new Pools(site)::restore);
+        if (!site.scenario.releasedKeysOnly()) { // earlier releases do not report this problem
+            new ClosedFirewalls(site, traffic).happen();
+        }
         services.stream()
                 .filter(service -> service.has(Feature.STORED_PERSISTENCE))
                 .forEach(this::storeClients);
@@ -226,14 +229,7 @@ final class Trial {
         NO_FALSE_OUTAGE.await(
                 Duration.ofSeconds(15),
                 () -> site.onAnyNode(node -> {
-                    // The test reports no VRRP roles, so a former master does not know that it is the backup. That
-                    // node gets no more connections, and correctly reports its last failures until they age out.
-                    List<JsonNode> outages = node.get("status")
-                            .path("outages")
-                            .valueStream()
-                            .filter(outage -> node == site.steering.active()
-                                    || !outage.path("kind").asText().equals("connections_fail"))
-                            .toList();
+                    JsonNode outages = node.get("status").path("outages");
                     return outages.isEmpty() ? Optional.empty() : Optional.of(outages.toString());
                 }));
     }

@@ -3,6 +3,7 @@ package io.weir.node.problems;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.Outage;
 import io.weir.model.Protocol;
@@ -23,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -39,6 +41,9 @@ public final class FailingProxies {
     /** How long a successful connection prevents the report. */
     private static final Duration AFTER_SUCCESS = Duration.ofSeconds(30);
 
+    /** How long clients may still send to a host that has lost the VIP. */
+    private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
+
     /** How long a failure counts. A handshake that times out also gets the time of {@code :syn-timeout-sec}. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
@@ -47,33 +52,38 @@ public final class FailingProxies {
 
     private final DataPathCounts counts;
     private final FailureLog log;
+    private final BooleanSupplier isStandby;
     private final Map<Integer, Progress> byProxy = new HashMap<>();
+    private Set<IpAddress> addresses = Set.of();
     private Instant readAt = Instant.EPOCH;
     private Duration pause = Duration.ZERO;
 
     /**
      * @param opened the proxy's total of successful connections
-     * @param since when that total was first read; connections that began earlier do not count as failures
+     * @param since when that total was first read, or the VIP left; connections that began earlier are ignored
      * @param reportFrom the earliest time for a report
      */
     private record Progress(long opened, Instant since, Instant reportFrom) {}
 
-    public FailingProxies(DataPathCounts counts, FailureLog log) {
+    public FailingProxies(DataPathCounts counts, FailureLog log, BooleanSupplier isStandby) {
+        this.isStandby = isStandby;
         this.counts = counts;
         this.log = log;
     }
 
     /** @param roles this node's VRRP role, by the name of the VRRP instance */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host, Instant now) {
-        boolean isBackup = !roles.isEmpty() && roles.values().stream().noneMatch(VipRole.Master.class::isInstance);
+        boolean isInactive = isStandby.getAsBoolean()
+                || (!roles.isEmpty() && roles.values().stream().noneMatch(VipRole.Master.class::isInstance));
         Set<Integer> foreign = BackupTraffic.foreignVips(snapshot, roles, host).keySet();
         List<ProxyStatus> watched = snapshot.proxies().stream()
-                .filter(status -> !isBackup && !foreign.contains(status.number()))
+                .filter(status -> !isInactive && !foreign.contains(status.number()))
                 // In direct server return, Weir sees no replies, so spoofed SYNs look like unanswered connections.
                 .filter(status -> status.proxy().option(ProxyOption.MODE) != Mode.DSR)
                 .filter(status -> !EmptyGroups.existIn(status))
                 .toList();
         readSuccesses(watched.stream().map(ProxyStatus::number).collect(Collectors.toSet()), now);
+        forgetFailuresOfLostVips(watched, host, now);
         Duration synTimeout =
                 snapshot.settings().orElse(Settings.DEFAULT).timeouts().syn();
         Map<String, List<FailedConnection>> recent = log.recorded().stream()
@@ -107,6 +117,24 @@ public final class FailingProxies {
         }
         readAt = now;
         pause = PAUSE_PER_COUNTER.multipliedBy(connections.size());
+    }
+
+    /**
+     * Without VRRP roles, a failover shows only as the loss of an address. The node then gets no more connections, so no
+     * success could end the problem.
+     */
+    private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
+        List<IpAddress> lost =
+                addresses.stream().filter(address -> !host.has(address)).toList();
+        addresses = host.all();
+        for (ProxyStatus status : proxies) {
+            List<IpAddress> vips = status.proxy().listen().addresses();
+            if (lost.stream().anyMatch(address -> vips.isEmpty() || vips.contains(address))) {
+                byProxy.computeIfPresent(
+                        status.number(),
+                        (_, old) -> new Progress(old.opened(), now.plus(AFTER_FAILOVER), old.reportFrom()));
+            }
+        }
     }
 
     private boolean fails(ProxyStatus status, List<FailedConnection> recent) {

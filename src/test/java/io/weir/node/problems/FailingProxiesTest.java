@@ -11,6 +11,7 @@ import io.weir.model.Desired;
 import io.weir.model.Outage;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.node.host.HostAddresses;
 import io.weir.policy.Exclusion;
 import io.weir.policy.VipRole;
 import io.weir.policy.Weights.Reason;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FailingProxiesTest {
 
@@ -32,12 +34,14 @@ class FailingProxiesTest {
 
     private final FakeCounts counts = new FakeCounts();
     private final FakeFailures failures = new FakeFailures();
-    private final FailingProxies failing = new FailingProxies(counts, new FailureLog(failures));
+    private final FailingProxies failing = new FailingProxies(counts, new FailureLog(failures), () -> this.isStandby);
     private String mode = "nat";
     private String address = ":address \"" + Hosts.VIP + "\"";
     private String port = "80";
     private Reason weight = new Reason.Configured();
     private Map<String, VipRole> roles = Map.of();
+    private HostAddresses host = Hosts.host();
+    private boolean isStandby;
 
     @ParameterizedTest
     @CsvSource({
@@ -158,6 +162,42 @@ class FailingProxiesTest {
         assertThat(at(4)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_node_without_vrrp_roles_forgets_its_failures_when_the_VIP_leaves(boolean listsVip) {
+        address = listsVip ? address : "";
+        host = Hosts.host(Hosts.VIP);
+        at(0);
+        fail(3, Failure.REFUSED, 1);
+        assertThat(at(2)).hasSize(1);
+        host = Hosts.host();
+        assertThat(at(3)).isEmpty();
+        fail(3, Failure.UNANSWERED, 4); // these clients had not yet learned of the move
+        assertThat(at(35)).isEmpty();
+        fail(3, Failure.REFUSED, 36); // the VIP may still be routed to this host
+        assertThat(at(37)).hasSize(1);
+    }
+
+    @Test
+    void the_loss_of_another_address_does_not_end_the_problem() {
+        host = Hosts.host(Hosts.VIP, "192.0.2.99");
+        at(0);
+        fail(3, Failure.REFUSED, 1);
+        host = Hosts.host(Hosts.VIP);
+        assertThat(at(2)).hasSize(1);
+    }
+
+    @Test
+    void a_node_in_standby_reports_nothing_and_ignores_its_old_failures_when_it_returns() {
+        at(0);
+        fail(3, Failure.REFUSED, 1);
+        assertThat(at(2)).hasSize(1);
+        isStandby = true;
+        assertThat(at(3)).isEmpty();
+        isStandby = false;
+        assertThat(at(4)).isEmpty();
+    }
+
     @Test
     void a_proxy_whose_VIP_is_on_the_master_of_another_vrrp_instance_is_not_reported() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
@@ -203,6 +243,6 @@ class FailingProxiesTest {
                 Optional.empty(),
                 0,
                 0);
-        return failing.find(node, roles, Hosts.host(), Instant.ofEpochSecond(second));
+        return failing.find(node, roles, host, Instant.ofEpochSecond(second));
     }
 }

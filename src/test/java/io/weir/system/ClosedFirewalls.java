@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.OUTAGES_ARE_REPORTED;
+
+import io.weir.system.Address.Family;
+import io.weir.system.Connection.Kind;
+import io.weir.system.Connection.Opening;
+import io.weir.system.Connection.Plan;
+import io.weir.system.History.Rule;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Lets the servers' firewalls admit only the health checks, until a node reports {@code connections_fail}. This happens
+ * before the traffic begins, because a successful connection would delay the report by 30 seconds.
+ */
+record ClosedFirewalls(Site site, Traffic traffic) {
+
+    private static final Duration DETECTION = Duration.ofSeconds(45);
+
+    void happen() {
+        List<Service> services = site.scenario.services().stream()
+                .filter(ClosedFirewalls::isReportable)
+                .toList();
+        if (services.isEmpty()) {
+            return;
+        }
+        site.history.log("the servers refuse the clients of "
+                + services.stream().map(Service::name).toList());
+        site.history.during(Rule.MAY_BE_REFUSED, one -> services.contains(one.plan.service()), () -> {
+            onServers("nft 'table inet closed { chain in { type filter hook input priority filter; %s }; }'"
+                    .formatted(rules(services)));
+            OUTAGES_ARE_REPORTED.await(DETECTION, () -> {
+                List<String> reported = reportedProxies();
+                List<Service> unreported = services.stream()
+                        .filter(service -> !reported.contains(service.name()))
+                        .toList();
+                unreported.forEach(this::connect);
+                return unreported.stream()
+                        .map(service -> service.name() + ": no node reports that all connections fail")
+                        .findFirst();
+            });
+            onServers("nft delete table inet closed");
+        });
+    }
+
+    /**
+     * Weir sees no refusals in direct server return, and ignores them behind a port range. A circuit breaker takes the
+     * servers out of service, which is another problem. The firewall must also be able to tell clients from health
+     * checks, so the servers must be on other hosts, and the source address must not be the node's own.
+     */
+    private static boolean isReportable(Service service) {
+        return Stream.of(Feature.DSR, Feature.PORT_RANGE, Feature.CIRCUIT_BREAKER, Feature.SERVERS_ON_NODES)
+                        .noneMatch(service::has)
+                && (!service.has(Feature.BGP) || service.has(Feature.SOURCE_NETWORKS));
+    }
+
+    private String rules(List<Service> services) {
+        Stream<String> checks = site.nodes.stream()
+                .map(node -> Address.node(site.scenario.serverNet(), node.index))
+                .map(node -> "ip saddr %s accept; ip6 saddr %s accept;"
+                        .formatted(node.text(Family.V4), node.text(Family.V6)));
+        Stream<String> clients = services.stream()
+                .map(service ->
+                        "tcp dport %d reject with tcp reset;".formatted(service.targetPort(service.firstPort())));
+        return Stream.concat(checks, clients).collect(Collectors.joining(" "));
+    }
+
+    private void onServers(String command) {
+        Service.SERVERS.forEach(server -> site.network.server(server).run(command));
+    }
+
+    private List<String> reportedProxies() {
+        return site.nodes.stream()
+                .flatMap(node -> node.get("status").path("outages").valueStream())
+                .filter(outage -> outage.path("kind").asText().equals("connections_fail"))
+                .map(outage -> outage.path("subject").asText())
+                .toList();
+    }
+
+    private void connect(Service service) {
+        traffic.prepare(new Plan(
+                        service,
+                        service.name(),
+                        service.firstPort(),
+                        service.families().getFirst(),
+                        Address.CLIENTS.getFirst(),
+                        Kind.CLIENT_CLOSES,
+                        service.has(Feature.SNI) ? Opening.ROUTED_NAME : Opening.PLAIN,
+                        false))
+                .ifPresent(Traffic.Prepared::run);
+    }
+}
