@@ -177,3 +177,10 @@ verify_traffic
 all_blocks moving-a-pair | expect_followed
 command_for_traffic end
 wait "$clients"
+
+step "switch a host again"
+follow moving-a-pair 1
+! grep 'stored revisions' "$OUTPUT" || fail "the new setup finds the old revisions"
+follow moving-a-pair 2
+type_on lb-2 "weir history current | grep database && ! weir history current | grep shop"
+type_on lb-2 "grep -rq shop /var/lib/weir/revisions.old"
