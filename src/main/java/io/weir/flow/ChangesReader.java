@@ -10,7 +10,6 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.TranslatedSource;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -119,7 +118,7 @@ final class ChangesReader {
                 : new IpAddress(IpAddress.Family.V4, 0, frame.getInt() & 0xffff_ffffL);
     }
 
-    private static Duration millis(ByteBuffer frame) {
-        return Duration.ofMillis(frame.getInt() & 0xffff_ffffL);
+    private static long millis(ByteBuffer frame) {
+        return frame.getInt() & 0xffff_ffffL;
     }
 }

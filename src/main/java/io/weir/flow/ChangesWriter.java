@@ -5,7 +5,6 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -98,8 +97,8 @@ final class ChangesWriter {
                 .putShort((short) target);
         write(flowBytes, flow.client().address())
                 .putShort((short) flow.client().port())
-                .putInt(millis(flow.age()))
-                .putInt(millis(flow.idle()));
+                .putInt(unsigned(flow.ageMillis()))
+                .putInt(unsigned(flow.idleMillis()));
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
             flowBytes.putInt(splice.offset()).put((byte) splice.scales());
@@ -181,7 +180,7 @@ final class ChangesWriter {
         return address.family() == IpAddress.Family.V6 ? V6 : 0;
     }
 
-    private static int millis(Duration time) {
-        return (int) Math.clamp(time.toMillis(), 0, 0xffff_ffffL);
+    private static int unsigned(long millis) {
+        return (int) Math.clamp(millis, 0, 0xffff_ffffL);
     }
 }

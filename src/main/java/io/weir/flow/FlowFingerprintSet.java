@@ -28,6 +28,10 @@ final class FlowFingerprintSet {
 
     private int size;
     private long generation;
+
+    /** Whether the set was empty at {@link #begin}, so that {@link #sweep} has nothing to look for. */
+    private boolean beganEmpty;
+
     private final int[] counts = new int[FlowFingerprint.BUCKETS];
     private final long[] sums = new long[FlowFingerprint.BUCKETS];
 
@@ -111,10 +115,14 @@ final class FlowFingerprintSet {
             }
         }
         generation ^= GENERATION;
+        beganEmpty = size == 0;
     }
 
     /** In these hash buckets, removes each flow that was not added again after {@link #begin}. Returns the count. */
     int sweep(BitSet buckets) {
+        if (beganEmpty) {
+            return 0;
+        }
         int before = size;
         for (int slot = 0; slot < slots.length; slot++) {
             while (isStale(slots.get(slot), buckets)) {

@@ -10,12 +10,12 @@ import java.util.Optional;
 
 /**
  * An established flow, in the form in which nodes replicate it. It has ages instead of timestamps, because the clocks
- * of hosts differ.
+ * of hosts differ. The ages are numbers, because a {@link Duration} needs slow divisions for each of millions of flows.
  *
  * @param vip the address and port that the client connects to. Protocol, client and VIP identify the flow
  * @param proxy the name of the proxy that accepted the flow; empty if that proxy has been removed
- * @param age the time since the flow was established
- * @param idle the time since the flow's last packet, in whole seconds
+ * @param ageMillis the time since the flow was established
+ * @param idleMillis the time since the flow's last packet, in whole seconds
  * @param splice the TCP sequence offset and window scales, if Weir answered the client's handshake itself
  * @param source the source NAT address that the target sees instead of the client's address
  * @param directReturn how packets reach the target, if the flow uses direct server return
@@ -27,8 +27,8 @@ public record FlowRecord(
         Flow.Peer vip,
         Endpoint target,
         String proxy,
-        Duration age,
-        Duration idle,
+        long ageMillis,
+        long idleMillis,
         Optional<Flow.Splice> splice,
         Optional<TranslatedSource> source,
         Optional<DirectReturn> directReturn,
@@ -56,27 +56,36 @@ public record FlowRecord(
                 vip,
                 target,
                 proxy,
-                age,
-                idle,
+                age.toMillis(),
+                idle.toMillis(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 CloseFlags.NONE);
     }
 
-    public FlowRecord withCloseFlags(CloseFlags other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, directReturn, other);
+    public Duration age() {
+        return Duration.ofMillis(ageMillis);
     }
 
-    FlowRecord olderBy(Duration moreAge, Duration moreIdle) {
+    public Duration idle() {
+        return Duration.ofMillis(idleMillis);
+    }
+
+    public FlowRecord withCloseFlags(CloseFlags other) {
+        return new FlowRecord(
+                protocol, client, vip, target, proxy, ageMillis, idleMillis, splice, source, directReturn, other);
+    }
+
+    FlowRecord olderBy(long moreAgeMillis, long moreIdleMillis) {
         return new FlowRecord(
                 protocol,
                 client,
                 vip,
                 target,
                 proxy,
-                age.plus(moreAge),
-                idle.plus(moreIdle),
+                ageMillis + moreAgeMillis,
+                idleMillis + moreIdleMillis,
                 splice,
                 source,
                 directReturn,

@@ -1,9 +1,9 @@
 package io.weir.flow;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Sends this node's flows to one peer. Times are in nanoseconds, and no method blocks. A stream has these states:
@@ -138,8 +138,8 @@ final class OutgoingStream {
         }
         // The event may have waited while this process was busy or paused. The peer cannot know of this wait, so add it
         // to the flow's age and idle time here.
-        Duration waited = Duration.ofNanos(now - at);
-        if (add(open, waited.toMillis() < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
+        long waited = TimeUnit.NANOSECONDS.toMillis(now - at);
+        if (add(open, waited < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
             batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
             batchEvents++;
         }

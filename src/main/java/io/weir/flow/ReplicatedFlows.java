@@ -308,8 +308,7 @@ final class ReplicatedFlows {
         if (!here && late < TransitDelay.NEGLIGIBLE_MILLIS) {
             return flow;
         }
-        Duration delay = Duration.ofMillis(late);
-        return flow.olderBy(delay, here ? delay.plus(MARGIN) : delay);
+        return flow.olderBy(late, here ? late + MARGIN.toMillis() : late);
     }
 
     private void close(List<FlowRecord> closed) {

@@ -58,7 +58,7 @@ class ShadowsTest extends SurroundedTest {
             story.later(3);
             List<FlowRecord> found = found(shadows, PEER);
             assertThat(found)
-                    .usingRecursiveFieldByFieldElementComparatorIgnoringFields("age", "idle")
+                    .usingRecursiveFieldByFieldElementComparatorIgnoringFields("ageMillis", "idleMillis")
                     .containsExactlyInAnyOrder(one, other);
             assertThat(found)
                     .extracting(flow -> flow.age().toSeconds())
@@ -105,7 +105,7 @@ class ShadowsTest extends SurroundedTest {
             assertThat(shadows.count(PEER)).isZero();
             assertThat(shadows.count(OTHER_PEER)).isEqualTo(1);
             assertThat(found(shadows, OTHER_PEER))
-                    .usingRecursiveFieldByFieldElementComparatorIgnoringFields("age", "idle")
+                    .usingRecursiveFieldByFieldElementComparatorIgnoringFields("ageMillis", "idleMillis")
                     .containsExactly(flow);
             assertThat(found(shadows, OTHER_PEER).getFirst().age().toSeconds())
                     .isEqualTo(PeerFlows.AGE.plusSeconds(3).toSeconds());

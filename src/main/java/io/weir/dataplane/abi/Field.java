@@ -56,22 +56,24 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * @param struct the offset of the struct in the array
      */
     public long get(byte[] bytes, int struct, int index) {
-        int at = struct + place(index);
-        // This assumes a little-endian CPU, which is true on all supported architectures.
-        return switch (width) {
-            case 1 -> bytes[at] & 0xffL;
-            case 2 -> ordered(bytes[at] & 0xff | (bytes[at + 1] & 0xff) << 8);
-            case 4 -> ordered(word(bytes, at));
-            case 8 -> ordered(word(bytes, at) | word(bytes, at + 4) << 32);
-            default -> throw new IllegalStateException(name + " is not a number");
-        };
+        int at = struct + leastSignificantByte(index);
+        int step = bigEndian ? -1 : 1;
+        long value = bytes[at] & 0xff;
+        if (width >= Short.BYTES) {
+            value |= (bytes[at + step] & 0xff) << 8;
+        }
+        if (width >= Integer.BYTES) {
+            value |= (bytes[at + 2 * step] & 0xff) << 16 | (bytes[at + 3 * step] & 0xffL) << 24;
+        }
+        for (int i = Integer.BYTES; i < width; i++) {
+            value |= (bytes[at + i * step] & 0xffL) << Byte.SIZE * i;
+        }
+        return value;
     }
 
-    private static long word(byte[] bytes, int at) {
-        return bytes[at] & 0xff
-                | (bytes[at + 1] & 0xff) << 8
-                | (bytes[at + 2] & 0xff) << 16
-                | (bytes[at + 3] & 0xffL) << 24;
+    /** This assumes a little-endian CPU, which is true on all supported architectures. */
+    private int leastSignificantByte(int index) {
+        return place(index) + (bigEndian ? width - 1 : 0);
     }
 
     /** Writes this field to a byte array. As with reads, this is faster than using a memory segment. */
@@ -80,9 +82,10 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(byte[] struct, int index, long value) {
-        long rest = ordered(value);
-        for (int at = place(index), end = at + width; at < end; at++, rest >>>= Byte.SIZE) {
-            struct[at] = (byte) rest;
+        int at = leastSignificantByte(index);
+        int step = bigEndian ? -1 : 1;
+        for (int shift = 0; shift < Byte.SIZE * width; shift += Byte.SIZE, at += step) {
+            struct[at] = (byte) (value >>> shift);
         }
     }
 

@@ -42,11 +42,27 @@ public record Jiffies(int hz) {
     }
 
     public long of(Duration duration) {
-        return Math.clamp(duration.toMillis() * hz / MILLIS, 1, Integer.MAX_VALUE);
+        return ofMillis(duration.toMillis());
+    }
+
+    public long ofMillis(long millis) {
+        return Math.clamp(divide(millis * hz, MILLIS), 1, Integer.MAX_VALUE);
     }
 
     public Duration duration(long jiffies) {
-        return Duration.ofMillis(jiffies * MILLIS / hz);
+        return Duration.ofMillis(millis(jiffies));
+    }
+
+    public long millis(long jiffies) {
+        return divide(jiffies * MILLIS, hz);
+    }
+
+    /**
+     * Divides in floating point, which is exact below 2^53. Times are converted for every flow, and the C1 compiler
+     * would call a slow function to divide longs.
+     */
+    private static long divide(long dividend, double divisor) {
+        return (long) (dividend / divisor);
     }
 
     /** Adds nanoseconds to a jiffies value. */

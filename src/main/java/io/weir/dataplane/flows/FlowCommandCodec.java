@@ -14,7 +14,6 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.function.IntFunction;
 
@@ -33,12 +32,17 @@ public final class FlowCommandCodec {
     }
 
     public static void writeEnds(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
+        writeKey(command, client, vip, protocol);
+        writeAddress(command, FlowOrder.TARGET, target.address());
+        FlowOrder.TARGET_PORT.set(command, target.port());
+    }
+
+    /** Writes the fields by which the data path looks up a flow. */
+    static void writeKey(byte[] command, Flow.Peer client, Flow.Peer vip, int protocol) {
         writeAddress(command, FlowOrder.CLIENT, client.address());
         writeAddress(command, FlowOrder.VIP, vip.address());
-        writeAddress(command, FlowOrder.TARGET, target.address());
         FlowOrder.CLIENT_PORT.set(command, client.port());
         FlowOrder.VIP_PORT.set(command, vip.port());
-        FlowOrder.TARGET_PORT.set(command, target.port());
         FlowOrder.PROTOCOL.set(command, protocol);
         FlowOrder.FAMILY.set(command, Addresses.number(client.address().family()));
     }
@@ -55,8 +59,8 @@ public final class FlowCommandCodec {
     void write(byte[] command, int work, int owner, FlowRecord flow, SourceTable sources) {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
         writeEnds(command, flow.client(), flow.vip(), target, flow.protocol().number());
-        FlowOrder.AGE.set(command, ticks(flow.age()));
-        FlowOrder.IDLE.set(command, ticks(flow.idle()));
+        FlowOrder.AGE.set(command, ticks(flow.ageMillis()));
+        FlowOrder.IDLE.set(command, ticks(flow.idleMillis()));
         FlowOrder.OWNER.set(command, owner);
         FlowOrder.proxy(command, proxies.number(flow.proxy()));
         FlowOrder.WORK.set(command, work);
@@ -85,8 +89,8 @@ public final class FlowCommandCodec {
         return proxies.number(flow.proxy()) == ProxyNames.UNKNOWN;
     }
 
-    private long ticks(Duration duration) {
-        return duration.isZero() ? 0 : Math.min(jiffies.of(duration), LONGEST);
+    private long ticks(long millis) {
+        return millis == 0 ? 0 : Math.min(jiffies.ofMillis(millis), LONGEST);
     }
 
     /**
@@ -103,8 +107,8 @@ public final class FlowCommandCodec {
                 stored.vip(),
                 new Endpoint(target.address(), Optional.empty(), target.port()),
                 proxies.name(stored.proxy()),
-                jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
-                jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
+                jiffies.millis(Jiffies.elapsed(stored.get(FlowAbi.Flow.CREATED), now)),
+                jiffies.millis(Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now)),
                 stored.splice(),
                 stored.source(sources),
                 Tunnel.directReturn(stored.getInt(FlowAbi.Flow.MODE), stored.tunnel()),

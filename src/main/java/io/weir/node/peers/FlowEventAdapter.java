@@ -58,8 +58,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                         // Omit the IPv6 zone, because the flow table does not store it.
                         new Endpoint(target.address(), Optional.empty(), target.port()),
                         connection.proxy().orElse(""),
-                        age,
-                        idle,
+                        age.toMillis(),
+                        idle.toMillis(),
                         connection.splice(),
                         raw.source(),
                         raw.directReturn(),
