@@ -21,6 +21,11 @@ public final class CliJson {
             .enable(SerializationFeature.INDENT_OUTPUT)
             .build();
 
+    /** Parses a large response without building its JSON tree. */
+    public interface BodyReader {
+        void read(byte[] body) throws IOException;
+    }
+
     private CliJson() {}
 
     public static String write(Object view) {
@@ -44,6 +49,10 @@ public final class CliJson {
         return MAPPER.readTree(text);
     }
 
+    static JsonParser parser(byte[] text) throws IOException {
+        return MAPPER.createParser(text);
+    }
+
     /** Visits the elements of the array at a JSON pointer, without building the tree of the whole text. */
     public static void forEach(byte[] text, String pointer, Consumer<JsonNode> visitor) throws IOException {
         ObjectReader reader = MAPPER.readerFor(JsonNode.class);
@@ -56,7 +65,7 @@ public final class CliJson {
 
     /** Returns a top-level string field without parsing the rest; empty if it is missing or the JSON is invalid. */
     public static Optional<String> peek(byte[] text, String field) {
-        try (JsonParser parser = MAPPER.createParser(text)) {
+        try (JsonParser parser = parser(text)) {
             parser.nextToken();
             for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
                 if (name.equals(field)) {

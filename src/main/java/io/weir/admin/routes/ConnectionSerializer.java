@@ -8,13 +8,14 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.views.ViewJson;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a connection as Jackson's default serializer does, but without reflection. A listing can have millions of
  * connections, and reflection is slow without the C2 compiler.
  */
-final class ConnectionSerializer extends JsonSerializer<ConnectionView> {
+public final class ConnectionSerializer extends JsonSerializer<ConnectionView> {
 
     private static final SerializedString PROTOCOL = new SerializedString("protocol");
     private static final SerializedString CLIENT = new SerializedString("client");
@@ -31,6 +32,24 @@ final class ConnectionSerializer extends JsonSerializer<ConnectionView> {
     private static final SerializedString BYTES_FORWARD = new SerializedString("bytes-forward");
     private static final SerializedString PACKETS_REVERSE = new SerializedString("packets-reverse");
     private static final SerializedString BYTES_REVERSE = new SerializedString("bytes-reverse");
+
+    /** The names of a connection's fields, in the order of the components of {@link ConnectionView}. */
+    public static final List<SerializedString> FIELDS = List.of(
+            PROTOCOL,
+            CLIENT,
+            VIP,
+            PROXY,
+            TARGET,
+            SOURCE,
+            STATE,
+            AGE_SEC,
+            IDLE_SEC,
+            HELLO_READ,
+            SNI_ROUTE,
+            PACKETS_FORWARD,
+            BYTES_FORWARD,
+            PACKETS_REVERSE,
+            BYTES_REVERSE);
 
     @Override
     public void serialize(ConnectionView row, JsonGenerator json, SerializerProvider provider) throws IOException {

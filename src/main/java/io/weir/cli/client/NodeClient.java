@@ -100,11 +100,15 @@ public final class NodeClient {
 
         /** Visits the elements of one array of a large response, as {@link CliJson#forEach} does. */
         public void forEach(String pointer, Consumer<JsonNode> visitor) {
+            read(body -> CliJson.forEach(body, pointer, visitor));
+        }
+
+        public void read(CliJson.BodyReader reader) {
             if (response().status() >= 400) {
                 throw refusal(response());
             }
             try {
-                CliJson.forEach(response().body(), pointer, visitor);
+                reader.read(response().body());
             } catch (IOException notJson) {
                 throw notWeir("HTTP " + response().status() + " without JSON");
             }
@@ -327,7 +331,6 @@ public final class NodeClient {
             http.setFixedLengthStreamingMode(length);
             http.setRequestProperty("Content-Type", "application/json");
         }
-
         return http;
     }
 
@@ -365,7 +368,6 @@ public final class NodeClient {
             case 403 ->
                 new CommandFailure(
                         ExitCode.UNSUPPORTED, "the node at " + address.url() + " refused the request: " + message);
-
             case 400, 422 -> new CommandFailure(ExitCode.USAGE, details(message, error.details()));
             default -> new CommandFailure(ExitCode.FAILED, message);
         };

@@ -3,6 +3,7 @@ package io.weir.cli.commands;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.ConnectionRoutes.FailedView;
 import io.weir.admin.routes.ConnectionRoutes.FailuresView;
+import io.weir.cli.ConnectionParser;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.ConnectionPrinter;
@@ -51,8 +52,17 @@ final class ConnectionRows {
             nextPage = page.peek("next")
                     .filter(_ -> left > 0)
                     .map(next -> requestPage(node, query, Optional.of(next), left));
-            wanted = printer.print(page.json().path("connections"));
+            wanted = print(page, printer);
         }
+    }
+
+    private static boolean print(NodeClient.Pending page, ConnectionPrinter printer) {
+        if (printer.isJson()) {
+            return printer.printJson(page.json().path("connections"));
+        }
+        List<ConnectionView> rows = new ArrayList<>();
+        page.read(body -> rows.addAll(ConnectionParser.page(body)));
+        return printer.print(rows);
     }
 
     private static NodeClient.Pending requestPage(

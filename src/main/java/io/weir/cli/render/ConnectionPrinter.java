@@ -1,10 +1,8 @@
 package io.weir.cli.render;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.cli.CliJson;
 import io.weir.cli.ControlCharacters;
-import io.weir.cli.ViewReader;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -87,9 +85,8 @@ public final class ConnectionPrinter {
         return printed;
     }
 
-    /** Prints a JSON array of connections from a node. Returns false if the output is closed. */
-    public boolean print(JsonNode rows) {
-        return json ? printJson(rows) : print(ViewReader.list(rows, ConnectionView.class));
+    public boolean isJson() {
+        return json;
     }
 
     /** Prints a page of connections. Returns false if the output is closed. */
@@ -102,7 +99,8 @@ public final class ConnectionPrinter {
         return !out.checkError();
     }
 
-    private boolean printJson(Iterable<?> rows) {
+    /** Prints connections as JSON, including any fields of a newer node. Returns false if the output is closed. */
+    public boolean printJson(Iterable<?> rows) {
         StringBuilder text = new StringBuilder();
         rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
         out.print(text);
@@ -137,15 +135,16 @@ public final class ConnectionPrinter {
 
     /** Prints table rows by copying their cells into an array of spaces, which is much faster than joining strings. */
     private void printLines(List<String[]> lines) {
-        char[] text = new char
-                [lines.size()
-                        * Arrays.stream(shown)
-                                .mapToInt(column -> column.width + GAP)
-                                .sum()];
-        Arrays.fill(text, ' ');
+        char[] blank = " "
+                .repeat(Arrays.stream(shown)
+                        .mapToInt(column -> column.width + GAP)
+                        .sum())
+                .toCharArray();
+        char[] text = new char[lines.size() * blank.length];
         int end = 0;
         for (String[] cells : lines) {
             int start = end;
+            System.arraycopy(blank, 0, text, start, blank.length);
             for (int i = 0, left = start; i < cells.length; left += shown[i++].width + GAP) {
                 int length = cells[i].length();
                 int at = shown[i].numeric ? left + shown[i].width - length : left;

@@ -7,7 +7,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.weir.admin.Rig;
+import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.cli.CliJson;
+import io.weir.cli.ConnectionParser;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
 import io.weir.cli.render.ConnectionPrinter;
@@ -23,6 +25,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
@@ -33,8 +36,8 @@ class ConnectionPrinterTest {
     private final PrintWriter out = new PrintWriter(text);
     private int visited;
 
-    private static JsonNode page(List<JsonNode> rows) {
-        return JsonNodeFactory.instance.arrayNode().addAll(rows);
+    private static List<ConnectionView> page(List<JsonNode> rows) throws IOException {
+        return ConnectionParser.page(CliJson.write(Map.of("connections", rows)).getBytes(StandardCharsets.UTF_8));
     }
 
     private static ObjectNode row(String client) {
@@ -50,7 +53,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void columns_never_shrink_and_the_heading_is_repeated_only_if_a_column_is_added() {
+    void columns_never_shrink_and_the_heading_is_repeated_only_if_a_column_is_added() throws IOException {
         ConnectionPrinter printer = new ConnectionPrinter(out, false);
         printer.print(page(List.of(row("192.0.2.9:40000"))));
         printer.print(page(List.of(row("192.0.2.10:1"))));
@@ -72,8 +75,8 @@ class ConnectionPrinterTest {
         for (int count = 0; count <= rows.size(); count++) {
             text.getBuffer().setLength(0);
             ConnectionPrinter printer = new ConnectionPrinter(out, true);
-            printer.print(page(rows.subList(0, count / 2)));
-            printer.print(page(rows.subList(count / 2, count)));
+            printer.printJson(rows.subList(0, count / 2));
+            printer.printJson(rows.subList(count / 2, count));
             printer.finish();
 
             assertThat(text).hasToString(CliJson.write(rows.subList(0, count)) + "\n");

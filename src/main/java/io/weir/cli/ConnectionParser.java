@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli;
+
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.SerializedString;
+import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
+import io.weir.admin.routes.ConnectionSerializer;
+import io.weir.admin.views.ViewJson;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a page of connections by the rules of {@link ViewReader}, but without a JSON tree. Building and reading the
+ * tree would take half of the time of a large listing.
+ */
+public final class ConnectionParser {
+
+    private static final SerializedString[] FIELDS = ConnectionSerializer.FIELDS.toArray(SerializedString[]::new);
+    private static final Protocol[] PROTOCOLS = Protocol.values();
+    private static final Flow.State[] STATES = Flow.State.values();
+
+    private ConnectionParser() {}
+
+    public static List<ConnectionView> page(byte[] body) throws IOException {
+        List<ConnectionView> rows = new ArrayList<>();
+        try (JsonParser json = CliJson.parser(body)) {
+            require(json, json.nextToken() == JsonToken.START_OBJECT);
+            for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+                if (json.nextToken() == JsonToken.START_ARRAY && name.equals("connections")) {
+                    while (json.nextToken() == JsonToken.START_OBJECT) {
+                        rows.add(view(values(json)));
+                    }
+                    require(json, json.hasToken(JsonToken.END_ARRAY));
+                } else {
+                    json.skipChildren();
+                }
+            }
+        }
+        return rows;
+    }
+
+    private static void require(JsonParser json, boolean isExpected) throws JsonParseException {
+        if (!isExpected) {
+            throw new JsonParseException(json, "not a page of connections");
+        }
+    }
+
+    /** Reads an object's values, in the order of {@link #FIELDS}. A value that is missing or null stays null. */
+    private static @Nullable Object[] values(JsonParser json) throws IOException {
+        @Nullable Object[] values = new Object[FIELDS.length];
+        // Jackson recognizes the expected name much faster than it decodes an arbitrary name.
+        for (int expected = 0; ; expected = expected + 1 < FIELDS.length ? expected + 1 : 0) {
+            if (!json.nextFieldName(FIELDS[expected])) {
+                if (!json.hasToken(JsonToken.FIELD_NAME)) {
+                    return values;
+                }
+                expected = ConnectionSerializer.FIELDS.indexOf(new SerializedString(json.currentName()));
+            }
+            JsonToken token = json.nextToken();
+            if (expected < 0 || token.isStructStart()) {
+                json.skipChildren();
+            } else if (token != JsonToken.VALUE_NULL) {
+                values[expected] = token.isNumeric() ? (Object) json.getLongValue() : json.getText();
+            }
+        }
+    }
+
+    @SuppressWarnings("NullAway") // as in ViewReader, an unknown enum constant becomes null
+    private static ConnectionView view(@Nullable Object[] values) {
+        return new ConnectionView(
+                constant(PROTOCOLS, values[0]),
+                text(values[1]).orElse(""),
+                text(values[2]).orElse(""),
+                text(values[3]),
+                text(values[4]),
+                text(values[5]),
+                constant(STATES, values[6]),
+                values[7] instanceof Long age ? age : 0,
+                values[8] instanceof Long idle ? idle : 0,
+                "true".equals(values[9]),
+                text(values[10]),
+                number(values[11]),
+                number(values[12]),
+                number(values[13]),
+                number(values[14]));
+    }
+
+    private static <E extends Enum<E>> @Nullable E constant(E[] constants, @Nullable Object value) {
+        for (E constant : constants) {
+            if (value instanceof String text && ViewJson.kebab(constant).equalsIgnoreCase(text)) {
+                return constant;
+            }
+        }
+        return null;
+    }
+
+    private static Optional<String> text(@Nullable Object value) {
+        return value == null ? Optional.empty() : Optional.of(value.toString());
+    }
+
+    private static Optional<Long> number(@Nullable Object value) {
+        return value instanceof Long number ? Optional.of(number) : Optional.empty();
+    }
+}

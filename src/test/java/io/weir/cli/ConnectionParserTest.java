@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ConnectionParserTest {
+
+    private static byte[] bytes(String json) {
+        return json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                """
+                {'protocol':'udp','client':'c','vip':'v','proxy':'p','target':'t','source':'s','state':'closing',
+                 'age-sec':1,'idle-sec':2,'hello-read':true,'sni-route':'ü\\n','packets-forward':3,'bytes-forward':4,
+                 'packets-reverse':5,'bytes-reverse':1099511627776}""",
+                "{'protocol':'tcp','client':'c','vip':'v','proxy':null,'hello-read':false,'bytes-reverse':null}",
+                "{'bytes-reverse':7,'state':'ESTABLISHED','client':'c','protocol':'tcp'}",
+                "{'protocol':'sctp','newer':{'client':'x','list':[{}]},'client':'c','newest':1,'state':'newer'}",
+                "{}"
+            })
+    void a_connection_is_read_as_from_a_json_tree_with_missing_reordered_and_unknown_fields(String row)
+            throws IOException {
+        byte[] page = bytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
+
+        assertThat(ConnectionParser.page(page))
+                .hasSize(2)
+                .isEqualTo(ViewReader.list(CliJson.read(page).path("connections"), ConnectionView.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"", "<html>", "1", "{'connections':[1]}", "{'connections':[{'client':", "{'connections':[{}]"})
+    void a_truncated_page_or_another_kind_of_response_is_refused(String body) {
+        assertThatIOException().isThrownBy(() -> ConnectionParser.page(bytes(body)));
+    }
+}
