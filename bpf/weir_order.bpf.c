@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Executes commands from user space that change single flows. The commands store the flows that peers replicate, end
- * flows for an operator, and copy flows during an upgrade. Only one thread runs this program, but packets on other CPUs
- * may change the same flows concurrently.
+ * Executes commands from user space that read or change single flows. The commands store the flows that peers
+ * replicate, list and end flows for an operator, and copy flows during an upgrade. Only one thread runs this program,
+ * but packets on other CPUs may change the same flows concurrently.
  */
 #include "order/entry.h"
 #include "order/ownership.h"
@@ -28,6 +28,23 @@ static __always_inline enum order_result order_probe_all(void)
 	if (settings && expiry)
 		expiry->unmarked = settings->buckets;
 	return ORDER_DONE;
+}
+
+/*
+ * Looks up one of this node's flows by client and VIP. The answer overwrites the command: first the flow's record, then
+ * its full addresses, whose padding holds the flow's id. If there is no such flow, the record's state is FLOW_NONE.
+ */
+static __always_inline void order_read(struct flow_order *order, struct flow_entry *entry)
+{
+	struct flow *flow = (void *)order;
+	struct flow_addresses *addresses = (void *)(flow + 1);
+
+	_Static_assert(sizeof(*flow) + sizeof(*addresses) == sizeof(*order), "the answer must fill the command");
+	if (!record_peek(entry, DIRECTION_FORWARD, CONFIRMED))
+		entry->flow.state = FLOW_NONE;
+	*flow = entry->flow;
+	*addresses = entry->addresses;
+	addresses->pad = entry->id;
 }
 
 static __always_inline enum order_result order_dispatch(struct flow_order *order, struct scratch *scratch)
@@ -72,6 +89,10 @@ __noinline bool order_run(__u32 index)
 	if (!order || !settings || !scratch || order->work == ORDER_NOTHING)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
+	if (order->work == ORDER_READ) {
+		order_read(order, &scratch->entry);
+		return true;
+	}
 	/*
 	 * ORDER_PUT stores a peer's flow, which is usually not in the table yet. Scan the tags (short hashes) of the
 	 * flow's bucket once. If no tag matches, the two lookups that follow can skip their search.

@@ -41,6 +41,7 @@ enum order_work {
 	ORDER_END = 5,	   /* ends one of this node's flows at an operator's request */
 	ORDER_ADOPT = 6,   /* during an upgrade, inserts a flow that was copied from the old flow table */
 	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h */
+	ORDER_READ = 8,	   /* overwrites the command with a copy of one of this node's flows, see order_read() */
 };
 
 enum order_result {
@@ -56,7 +57,7 @@ enum order_result {
 	ORDER_OUTDATED = 5, /* not stored, because another peer owns a newer connection from the same client port */
 };
 
-/* A command from user space that changes one flow. The program weir_order executes it. */
+/* A command from user space that reads or changes one flow. The program weir_order executes it. */
 struct flow_order {
 	__be32 client[4];
 	__be32 vip[4];

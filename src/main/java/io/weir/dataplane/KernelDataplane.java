@@ -50,6 +50,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -320,16 +321,19 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(() -> flowTable().walk(visitor));
     }
 
+    @Override
+    public void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
+        KernelErrors.run(() -> flowTable().walk(wanted, visitor));
+    }
+
     private FlowTable flowTable() {
-        return new FlowTable(
-                objects::map,
-                tables.settings(),
-                Optional.ofNullable(objects.maps().get(MapShape.ROUTE_MARKS)));
+        Optional<BpfMap> marks = Optional.ofNullable(objects.maps().get(MapShape.ROUTE_MARKS));
+        return new FlowTable(objects::map, tables.settings(), marks);
     }
 
     @Override
     public List<TrackedFlow> find(List<Cursor> positions) {
-        return KernelErrors.translate(() -> flowTable().find(positions));
+        return KernelErrors.translate(() -> flowTable().find(positions, commands));
     }
 
     @Override
@@ -359,13 +363,9 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
      * @param proxyNames supplies a map from proxy number to name; must supply a new map object after each change
      */
     public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
+        ProxyNames names = new ProxyNames(proxyNames);
         return KernelErrors.translate(() -> new ShadowTable(
-                objects,
-                commands,
-                loaded.jiffies(),
-                new ProxyNames(proxyNames),
-                tables.sources(),
-                sourceNat::createPortIndex));
+                objects, commands, loaded.jiffies(), names, tables.sources(), sourceNat::createPortIndex));
     }
 
     /**

@@ -46,6 +46,18 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
 
     @Override
     public int compareTo(Cursor other) {
+        // Sorting calls this 20 times for each connection. The client's address or port almost always decides, so try
+        // them without further calls, which the C1 compiler would not inline.
+        IpAddress address = client.address();
+        IpAddress otherAddress = other.client.address();
+        if (address.high() == otherAddress.high() && address.family() == otherAddress.family()) {
+            if (address.low() != otherAddress.low()) {
+                return Long.compareUnsigned(address.low(), otherAddress.low());
+            }
+            if (client.port() != other.client.port()) {
+                return client.port() - other.client.port();
+            }
+        }
         int byClient = compare(client, other.client);
         int byVip = byClient != 0 ? byClient : compare(vip, other.vip);
         return byVip != 0 ? byVip : protocol.compareTo(other.protocol);

@@ -4,6 +4,7 @@ import io.weir.model.Flow;
 import io.weir.model.TranslatedSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Reads and ends the established flows in the data path's table. Thread-safe. */
@@ -24,6 +25,9 @@ public interface TrackedFlows {
      * @param visitor returns whether to continue
      */
     void walk(Predicate<TrackedFlow> visitor);
+
+    /** Like {@link #walk}, but visits only the flows whose key is {@code wanted}. Skipping a flow is cheap. */
+    void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor);
 
     /** Returns the flows that still exist for these sorted keys, in the same order. */
     List<TrackedFlow> find(List<Cursor> positions);

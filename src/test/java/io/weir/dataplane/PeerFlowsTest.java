@@ -26,19 +26,23 @@ import io.weir.model.NodeId;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import io.weir.model.TranslatedSource;
+import io.weir.stats.Cursor;
 import io.weir.stats.EventSource;
 import io.weir.stats.RawEvent;
+import io.weir.stats.TrackedFlows.TrackedFlow;
 import io.weir.testing.KernelTest;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -101,6 +105,31 @@ class PeerFlowsTest {
                             flow -> assertThat(ageless(own.find(flow).stream().toList()))
                                     .isEqualTo(ageless(List.of(flow))));
             assertThat(own.find(flow(FLOWS))).isEmpty();
+        }
+    }
+
+    @Test
+    void looking_up_flows_by_key_returns_the_local_flows_in_order_and_skips_replicas_and_unknown_keys() {
+        try (KernelDataplane dataplane = open(FLOWS)) {
+            ShadowTable shadows = dataplane.shadows(() -> PROXIES);
+            shadows.put(
+                    PEER, IntStream.range(0, 900).mapToObj(PeerFlowsTest::flow).toList());
+            assertThat(shadows.claim(PEER, flow -> flow.client().port() % 9 != 0))
+                    .isEqualTo(800);
+            List<TrackedFlow> scanned = new ArrayList<>();
+            dataplane.walk(_ -> true, scanned::add);
+            scanned.sort(Comparator.comparing(tracked -> Cursor.of(tracked.flow())));
+
+            List<TrackedFlow> found = dataplane.find(IntStream.range(0, 1_000)
+                    .mapToObj(PeerFlowsTest::flow)
+                    .map(flow -> new Cursor(flow.client(), flow.vip(), flow.protocol()))
+                    .sorted()
+                    .toList());
+
+            assertThat(found)
+                    .hasSize(800)
+                    .usingRecursiveFieldByFieldElementComparatorIgnoringFields("flow.age", "flow.idle")
+                    .containsExactlyElementsOf(scanned);
         }
     }
 

@@ -4,9 +4,21 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** A fake flow table that finds flows by walking all of them. */
 public interface WalkedFlows extends TrackedFlows {
+
+    @Override
+    default void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
+        walk(tracked -> {
+            if (wanted.test(Cursor.of(tracked.flow()))) {
+                visitor.accept(tracked);
+            }
+            return true;
+        });
+    }
 
     @Override
     default List<TrackedFlow> find(List<Cursor> positions) {

@@ -70,6 +70,9 @@ public final class FlowAbi {
         public static final Field VIP = LAYOUT.field("vip");
         public static final Field TARGET = LAYOUT.field("target");
 
+        /** The flow's index in the flow table. Only the answer to {@code ORDER_READ} has it. */
+        static final Field PLACE = LAYOUT.field("pad");
+
         private FlowAddresses() {}
     }
 

@@ -13,6 +13,7 @@ public final class FlowCommandAbi {
     public static final int ORDER_END = 5;
     public static final int ORDER_ADOPT = 6;
     public static final int ORDER_PROBE_ALL = 7;
+    public static final int ORDER_READ = 8;
 
     public static final int ORDER_ABSENT = 0;
     public static final int ORDER_DONE = 1;

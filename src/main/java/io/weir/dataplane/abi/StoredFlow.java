@@ -28,13 +28,22 @@ public final class StoredFlow {
     /** The byte offset of the current record in the bucket. */
     private int start;
 
-    private int bucketIndex;
+    /** The index in the flow table of the first record in {@link #bucket}. */
+    private int firstPlace;
 
     /** Copies a bucket into this cursor. Call {@link #next} to move to the first record. */
     public void load(int bucketIndex, MemorySegment bucket) {
         MemorySegment.copy(bucket, ValueLayout.JAVA_BYTE, WAYS.offset(), this.bucket, 0, this.bucket.length);
-        this.bucketIndex = bucketIndex;
+        firstPlace = bucketIndex << WAY_BITS;
         start = -WAYS.width();
+    }
+
+    /** Moves to the record in an answer to {@code ORDER_READ}. Returns false if the flow was not found. */
+    public boolean loadAnswer(byte[] answer) {
+        System.arraycopy(answer, 0, bucket, 0, answer.length);
+        start = 0;
+        firstPlace = (int) FlowAbi.FlowAddresses.PLACE.get(bucket, WAYS.width(), 0);
+        return state() != FlowState.NONE;
     }
 
     /** Moves to the next record of the bucket. Returns false if there is none. */
@@ -66,7 +75,7 @@ public final class StoredFlow {
     }
 
     IpAddress.Family family() {
-        return Addresses.family(getInt(FlowAbi.Flow.FAMILY));
+        return Addresses.family(getByte(FlowAbi.Flow.FAMILY));
     }
 
     public Flow.Peer client() {
@@ -83,7 +92,7 @@ public final class StoredFlow {
     }
 
     public Flow.Peer target() {
-        return target(getInt(FlowAbi.Flow.MODE), tunnel());
+        return target(getByte(FlowAbi.Flow.MODE), tunnel());
     }
 
     /**
@@ -114,11 +123,11 @@ public final class StoredFlow {
     }
 
     public int protocol() {
-        return getInt(FlowAbi.Flow.PROTOCOL);
+        return getByte(FlowAbi.Flow.PROTOCOL);
     }
 
     public FlowState state() {
-        return FlowState.of(getInt(FlowAbi.Flow.STATE));
+        return FlowState.of(getByte(FlowAbi.Flow.STATE));
     }
 
     /**
@@ -127,7 +136,7 @@ public final class StoredFlow {
      */
     public boolean isOpen() {
         FlowState state = state();
-        int flags = getInt(FlowAbi.Flow.FLAGS);
+        int flags = getByte(FlowAbi.Flow.FLAGS);
         return (state == FlowState.ESTABLISHED || (state == FlowState.SILENT && protocol() == Protocol.TCP.number()))
                 && (flags & FlowAbi.FLOW_RESET) == 0
                 && (flags & BOTH_FINS) != BOTH_FINS;
@@ -139,13 +148,12 @@ public final class StoredFlow {
     }
 
     public int proxy() {
-        Field bytes = FlowAbi.Flow.PROXY;
-        return (int)
-                (bytes.get(bucket, start, 0) | bytes.get(bucket, start, 1) << 8 | bytes.get(bucket, start, 2) << 16);
+        int at = start + FlowAbi.Flow.PROXY.offset();
+        return bucket[at] & 0xff | (bucket[at + 1] & 0xff) << 8 | (bucket[at + 2] & 0xff) << 16;
     }
 
     public Optional<Flow.Splice> splice() {
-        return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getInt(FlowAbi.Flow.SCALES));
+        return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
     }
 
     /**
@@ -154,11 +162,11 @@ public final class StoredFlow {
      * @param addresses returns the address at an index of the BPF map {@code sources}. The flow stores only the index
      */
     public Optional<TranslatedSource> source(IntFunction<IpAddress> addresses) {
-        int mode = getInt(FlowAbi.Flow.MODE);
+        int mode = getByte(FlowAbi.Flow.MODE);
         if ((mode & FlowAbi.MODE_FULL_NAT) == 0) {
             return Optional.empty();
         }
-        int number = getInt(FlowAbi.Flow.SOURCE);
+        int number = getByte(FlowAbi.Flow.SOURCE);
         IpAddress address = number == FlowAbi.SOURCE_VIP ? vip().address() : addresses.apply(number);
         return Optional.of(source(address, getInt(FlowAbi.Flow.SOURCE_PORT), mode));
     }
@@ -169,7 +177,7 @@ public final class StoredFlow {
 
     /** Returns the encoded {@link Tunnel}, or 0. Only DSR flows have one, stored in the field {@code client_hop}. */
     public int tunnel() {
-        return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
+        return (getByte(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
     /**
@@ -189,8 +197,13 @@ public final class StoredFlow {
         return (int) get(field);
     }
 
+    /** Reads a field of one byte. Unlike {@link #get}, this method is short enough for the C1 compiler to inline. */
+    private int getByte(Field field) {
+        return bucket[start + field.offset()] & 0xff;
+    }
+
     /** Returns the record's index in the flow table. The maps {@code totals} and {@code route_marks} use it as key. */
     public int place() {
-        return bucketIndex << WAY_BITS | start / WAYS.width();
+        return firstPlace + start / WAYS.width();
     }
 }

@@ -2,20 +2,23 @@ package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Flow;
+import io.weir.stats.Cursor;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Sends commands that change single flows to a BPF program, and returns the results. Java does not write the flow table
+ * Sends commands that read or change single flows to a BPF program, and returns the results. Java does not write the flow table
  * directly, because packets change the table concurrently. Thread-safe.
  */
 public final class FlowCommands implements AutoCloseable {
@@ -39,7 +42,9 @@ public final class FlowCommands implements AutoCloseable {
      * @param <T> the type of the items
      */
     public <T> Batch<T> batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
-        return new Batch<>(fill, results);
+        return new Batch<>(
+                fill,
+                (subject, answer) -> results.accept(subject, (int) FlowCommandAbi.FlowOrder.RESULT.get(answer, 0, 0)));
     }
 
     public <T> void runAll(List<T> subjects, BiConsumer<T, byte[]> fill) {
@@ -64,6 +69,27 @@ public final class FlowCommands implements AutoCloseable {
         });
     }
 
+    /**
+     * Visits this node's flows that have these keys, in the order of the keys. Reading the flow table directly would
+     * cost a system call and the copy of a whole bucket for each flow.
+     */
+    void read(List<Cursor> keys, Consumer<StoredFlow> visitor) {
+        StoredFlow record = new StoredFlow();
+        Batch<Cursor> batch = new Batch<>(
+                (key, command) -> {
+                    FlowCommandCodec.writeKey(
+                            command, key.client(), key.vip(), key.protocol().number());
+                    FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_READ);
+                },
+                (_, answer) -> {
+                    if (record.loadAnswer(answer)) {
+                        visitor.accept(record);
+                    }
+                });
+        keys.forEach(batch::add);
+        batch.run();
+    }
+
     /** Returns the BPF clock, in jiffies. */
     public long now() {
         run(new byte[0]);
@@ -85,12 +111,12 @@ public final class FlowCommands implements AutoCloseable {
     /** Collects commands, and sends them whenever the command map is full. */
     public final class Batch<T> {
         private final BiConsumer<T, byte[]> fill;
-        private final ObjIntConsumer<T> results;
+        private final BiConsumer<T, byte[]> answers;
         private final List<T> subjects = new ArrayList<>();
 
-        private Batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
+        private Batch(BiConsumer<T, byte[]> fill, BiConsumer<T, byte[]> answers) {
             this.fill = fill;
-            this.results = results;
+            this.answers = answers;
         }
 
         public void add(T subject) {
@@ -112,8 +138,10 @@ public final class FlowCommands implements AutoCloseable {
                 System.arraycopy(command, 0, all, i * stride, stride);
             }
             FlowCommands.this.run(all);
+            byte[] answer = new byte[stride];
             for (int i = 0; i < subjects.size(); i++) {
-                results.accept(subjects.get(i), (int) FlowCommandAbi.FlowOrder.RESULT.get(all, i * stride, 0));
+                System.arraycopy(all, i * stride, answer, 0, stride);
+                answers.accept(subjects.get(i), answer);
             }
             subjects.clear();
         }

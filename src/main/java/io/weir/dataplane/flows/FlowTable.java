@@ -63,6 +63,20 @@ public final class FlowTable {
         }
     }
 
+    /** Visits the flows whose key is {@code wanted}. The other records are not converted to flows. */
+    public void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
+        try (Reader reader = new Reader()) {
+            walkRecords(maps.apply(MapShape.FLOWS), stored -> {
+                if (stored.state().isConfirmed()
+                        && wanted.test(
+                                new Cursor(stored.client(), stored.vip(), Protocol.ofNumber(stored.protocol())))) {
+                    reader.read(stored).ifPresent(visitor);
+                }
+                return true;
+            });
+        }
+    }
+
     /**
      * Visits all records of a flow table, including half-open flows and flows replicated from peers.
      *
@@ -115,22 +129,10 @@ public final class FlowTable {
     }
 
     /** Looks up this node's flows by client, VIP and protocol. Results are in the order of {@code positions}. */
-    public List<TrackedFlow> find(List<Cursor> positions) {
+    public List<TrackedFlow> find(List<Cursor> positions, FlowCommands commands) {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {
-            FlowLookup lookup = new FlowLookup(maps, reader.arena);
-            // Create the lambdas only once. Weir runs without the C2 JIT compiler, which makes creating them slow.
-            Function<StoredFlow, Optional<TrackedFlow>> read = reader::read;
-            Consumer<TrackedFlow> add = found::add;
-            for (Cursor at : positions) {
-                lookup.find(
-                                at.client(),
-                                at.vip(),
-                                at.protocol(),
-                                stored -> stored.state().isConfirmed())
-                        .flatMap(read)
-                        .ifPresent(add);
-            }
+            commands.read(positions, stored -> found.add(reader.read(stored).orElseThrow()));
         }
         return found;
     }

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ConnectionPages {
 
-    /** How many keys a listing buffers in its first scan, using up to 41 MB. Later scans buffer 4 times as many. */
+    /** How many keys a listing buffers in its first scan, using up to 42 MB. Later scans buffer 4 times as many. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
@@ -161,18 +161,25 @@ final class ConnectionPages {
 
         private SortedCursors walk() {
             close();
+            // next() skips silent flows anyway. So if there is no filter and much room, the scan needs only the keys.
+            boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);
             capacity = GROWTH_FACTOR * readAhead;
-            flows.walk(tracked -> {
-                Cursor position = Cursor.of(tracked.flow());
-                if ((reached.isEmpty() || position.compareTo(reached.get()) > 0)
-                        && sorted.mayKeep(position)
-                        && visibleEntry(tracked).isPresent()) {
-                    sorted.add(position);
-                }
-                return true;
-            });
+            flows.walk(
+                    position -> {
+                        boolean isAhead = (reached.isEmpty() || position.compareTo(reached.get()) > 0)
+                                && sorted.mayKeep(position);
+                        if (isAhead && keysSuffice) {
+                            sorted.add(position);
+                        }
+                        return isAhead && !keysSuffice;
+                    },
+                    tracked -> {
+                        if (visibleEntry(tracked).isPresent()) {
+                            sorted.add(Cursor.of(tracked.flow()));
+                        }
+                    });
             return sorted;
         }
 

@@ -5,7 +5,9 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.stats.Cursor;
 import java.lang.foreign.Arena;
-import java.nio.ByteBuffer;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.nio.LongBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,8 +27,8 @@ final class SortedCursors implements AutoCloseable {
     /** The number of cursors that are sorted in one batch (a run). A batch fits in a CPU core's cache. */
     private static final int RUN = 2048;
 
-    /** The size of a stored cursor: family, address and port for both client and VIP, plus the protocol. */
-    private static final int BYTES = 2 * (1 + 16 + 2) + 1;
+    /** The size of a stored cursor: two words for each address, and one for the families, ports and protocol. */
+    private static final int WORDS = 5;
 
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
     private static final Protocol[] PROTOCOLS = Protocol.values();
@@ -43,8 +45,8 @@ final class SortedCursors implements AutoCloseable {
      */
     private Optional<Cursor> bound = Optional.empty();
 
-    /** A sorted batch of cursors. {@code head} is the smallest; {@code rest} has the others as bytes. */
-    private record Run(Cursor head, ByteBuffer rest) implements Comparable<Run> {
+    /** A sorted batch of cursors. {@code head} is the smallest; {@code rest} has the others in stored form. */
+    private record Run(Cursor head, LongBuffer rest) implements Comparable<Run> {
         @Override
         public int compareTo(Run other) {
             return head.compareTo(other.head);
@@ -95,14 +97,15 @@ final class SortedCursors implements AutoCloseable {
     private void endRun() {
         if (!unsorted.isEmpty()) {
             unsorted.sort(null);
-            ByteBuffer bytes = arena.allocate((long) unsorted.size() * BYTES).asByteBuffer();
-            for (Cursor cursor : unsorted) {
-                write(bytes, cursor.client());
-                write(bytes, cursor.vip());
-                bytes.put((byte) cursor.protocol().ordinal());
+            long[] words = new long[unsorted.size() * WORDS];
+            for (int i = 0; i < unsorted.size(); i++) {
+                write(words, i * WORDS, unsorted.get(i));
             }
             unsorted.clear();
-            runs.add(run(bytes.flip()));
+            runs.add(run(arena.allocateFrom(ValueLayout.JAVA_LONG, words)
+                    .asByteBuffer()
+                    .order(ByteOrder.nativeOrder())
+                    .asLongBuffer()));
         }
     }
 
@@ -129,21 +132,29 @@ final class SortedCursors implements AutoCloseable {
         return first.head();
     }
 
-    private static Run run(ByteBuffer bytes) {
-        return new Run(new Cursor(peer(bytes), peer(bytes), PROTOCOLS[bytes.get()]), bytes);
+    private static void write(long[] words, int at, Cursor cursor) {
+        words[at] = (long) cursor.protocol().ordinal() << 48
+                | familyAndPort(cursor.client()) << 24
+                | familyAndPort(cursor.vip());
+        words[at + 1] = cursor.client().address().high();
+        words[at + 2] = cursor.client().address().low();
+        words[at + 3] = cursor.vip().address().high();
+        words[at + 4] = cursor.vip().address().low();
     }
 
-    private static void write(ByteBuffer bytes, Flow.Peer peer) {
-        IpAddress address = peer.address();
-        bytes.put((byte) address.family().ordinal())
-                .putLong(address.high())
-                .putLong(address.low())
-                .putShort((short) peer.port());
+    private static long familyAndPort(Flow.Peer peer) {
+        return peer.address().family().ordinal() << 16 | peer.port();
     }
 
-    private static Flow.Peer peer(ByteBuffer bytes) {
-        IpAddress address = new IpAddress(FAMILIES[bytes.get()], bytes.getLong(), bytes.getLong());
-        return new Flow.Peer(address, Short.toUnsignedInt(bytes.getShort()));
+    private static Run run(LongBuffer words) {
+        long first = words.get();
+        return new Run(
+                new Cursor(peer(first >>> 24, words), peer(first, words), PROTOCOLS[(int) (first >>> 48)]), words);
+    }
+
+    private static Flow.Peer peer(long familyAndPort, LongBuffer words) {
+        IpAddress address = new IpAddress(FAMILIES[(byte) (familyAndPort >>> 16)], words.get(), words.get());
+        return new Flow.Peer(address, (char) familyAndPort);
     }
 
     @Override

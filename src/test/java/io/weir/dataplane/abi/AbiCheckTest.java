@@ -218,6 +218,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("6859a8ec3841");
+        assertThat(AbiCheck.hash()).isEqualTo("01fd513a1a88");
     }
 }

@@ -154,6 +154,16 @@ class ConnectionPagesTest {
     }
 
     @Test
+    void flows_that_have_timed_out_are_left_out_of_every_page_even_if_they_fill_the_buffer() {
+        track(IntStream.rangeClosed(1, 100));
+        table.replaceAll(
+                (at, flow) -> new TrackedFlow(flow.flow(), 1, 1, at.client().port() % 25 != 0, Optional.empty()));
+        pages = pages(8);
+
+        assertThat(list(1)).containsExactly(at(25), at(50), at(75), at(100));
+    }
+
+    @Test
     void listing_connections_again_includes_those_that_opened_since_the_previous_listing() {
         track(IntStream.of(1, 2, 3, 5));
         after(1, 1);
