@@ -298,7 +298,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
             keys.add(":port " + service.targetPort(service.ports(proxy).getFirst()));
         }
         if (service.has(WEIGHTS)) {
-            keys.add(":weight " + (version == Version.FIRST ? 1 + server : 5 - 2 * server));
+            keys.add(":weight " + weight(server));
         }
         if (service.has(TARGET_NAMES)) {
             keys.add(":name \"%s-%d-%s\"".formatted(service.name(), server, family));
@@ -315,6 +315,11 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
             keys.add(":max-connections 40");
         }
         return "{" + String.join(" ", keys) + "}";
+    }
+
+    /** Returns a server's weight in a service with {@link Feature#WEIGHTS}. */
+    int weight(int server) {
+        return version == Version.FIRST ? 1 + server : 5 - 2 * server;
     }
 
     /** Returns the name that the admin API uses for a configured target. */

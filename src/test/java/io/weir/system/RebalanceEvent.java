@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /**
  * A test event that spreads each service's connections unevenly over its servers, and then requests a rebalance. Each
  * connection that a node reports as reset must end at both the client and the server. The rebalance must not break any
- * other connection.
+ * other connection, and must end with each server at its share of the connections.
  */
 final class RebalanceEvent {
 
@@ -41,7 +41,7 @@ final class RebalanceEvent {
 
     /**
      * The maximum number of attempts per rebalance. Weir stops a rebalance when a handshake fails, and an earlier test
-     * event can cause such a failure.
+     * event can cause such a failure. The background traffic can also change the shares during a rebalance.
      */
     private static final int TRIES = 10;
 
@@ -75,10 +75,10 @@ final class RebalanceEvent {
 
         History.Period ending = history.begin(Rule.MAY_END, reset::contains);
         List<CompletableFuture<Void>> runs = services.stream()
-                .flatMap(service -> service.proxies().stream())
-                .flatMap(proxy -> active.stream()
-                        .map(node -> CompletableFuture.runAsync(
-                                () -> rebalance(node, proxy, TRIES), Thread::startVirtualThread)))
+                .flatMap(service -> service.proxies().stream()
+                        .flatMap(proxy -> active.stream()
+                                .map(node -> CompletableFuture.runAsync(
+                                        () -> rebalance(node, service, proxy, TRIES), Thread::startVirtualThread))))
                 .toList();
         runs.forEach(CompletableFuture::join);
         if (reset.isEmpty() && needsResets) {
@@ -160,7 +160,8 @@ final class RebalanceEvent {
                 .ifPresent(prepared -> extra.add(prepared.start()));
     }
 
-    private void rebalance(Node node, String proxy, int tries) {
+    private void rebalance(Node node, Service service, String proxy, int tries) {
+        double began = history.now();
         List<Connection> own = new CopyOnWriteArrayList<>();
         int[] added = {0};
         JsonNode result = node.stream("proxies/" + proxy + "/rebalance", report -> {
@@ -176,25 +177,38 @@ final class RebalanceEvent {
             // After the resets, the node waits until as many new connections have arrived. Some clients never come
             // back, because they have finished or now use another node. Open connections in their place, so that the
             // node does not wait until its timeout.
-            if (report.path("message").asText().startsWith("waiting") && !own.isEmpty() && added[0] < EXTRA) {
+            boolean isWaiting = report.path("status").asText().equals("running")
+                    && report.path("clients").isEmpty();
+            if (isWaiting && !own.isEmpty() && added[0] < EXTRA) {
                 openLike(own.get(added[0]++ % own.size()).plan);
             }
         });
         history.log(
                 node + " rebalances " + proxy + ": " + result.path("message").asText());
-        boolean isRepeated = result.path("status").asText().equals("stopped") && tries > 1;
-        if (!isRepeated
-                        && !List.of("balanced", "incomplete")
-                                .contains(result.path("status").asText())
-                || own.size() != result.path("reset").asInt()
-                || own.size() > result.path("planned").asInt()
-                || own.stream().anyMatch(one -> !one.plan.proxy().equals(proxy) || one.plan.kind() == Kind.UDP)) {
-            throw OPERATIONS_SUCCEED.violated(
-                    proxy + ": the rebalance has reset " + own + ", and ended with " + result);
+        RebalanceResult checked = new RebalanceResult(site.configuration(), service, proxy, result);
+        checked.error(own, keptSince(began, proxy)).ifPresent(error -> {
+            throw OPERATIONS_SUCCEED.violated(proxy + ": " + error + " in the rebalance " + result);
+        });
+        if (checked.isBalanced()) {
+            return;
         }
-        if (isRepeated) {
-            rebalance(node, proxy, tries - 1);
+        if (tries == 1) {
+            throw OPERATIONS_SUCCEED.violated(proxy + ": still unbalanced after " + TRIES + " rebalances: " + result);
         }
+        rebalance(node, service, proxy, tries - 1);
+    }
+
+    /**
+     * Returns this event's connections to a proxy that have been open on the VRRP master since the given time. With
+     * BGP, the list is empty, because the test does not know which node has a connection.
+     */
+    private List<Connection> keptSince(double time, String proxy) {
+        return extra.stream()
+                .filter(one -> !site.steering.usesAllNodes()
+                        && site.nodeOf(one.plan.client()).isEmpty())
+                .filter(one -> one.plan.proxy().equals(proxy) && one.served < time)
+                .filter(one -> one.isOpenAtClient() && !one.finishing && !reset.contains(one))
+                .toList();
     }
 
     private void awaitEnd(Supplier<Stream<Connection>> connections) {

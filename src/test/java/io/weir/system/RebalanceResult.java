@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.system.Connection.Kind;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Compares a node's final report of one rebalance with the configured weights and with the test's sockets. */
+record RebalanceResult(Configuration configuration, Service service, String proxy, JsonNode report) {
+
+    /** By the manual, a target is balanced if its connections differ from its share by at most this fraction. */
+    private static final double TOLERANCE = 0.05;
+
+    /** Whether the node reports success, and every target has its share. */
+    boolean isBalanced() {
+        return hasStatus("balanced") && targets().allMatch(RebalanceResult::hasShare);
+    }
+
+    /**
+     * Describes the first error in the report.
+     *
+     * @param reset the connections that the node has named in its progress reports
+     * @param kept connections that were open on the node during the whole rebalance
+     */
+    Optional<String> error(List<Connection> reset, List<Connection> kept) {
+        return Stream.of(
+                        Violation.unless(hasCorrectStatus(), "the status does not match the counts"),
+                        Violation.unless(hasCorrectShares(), "the shares do not match the weights"),
+                        Violation.unless(hasCorrectResets(reset), "the resets do not match the sockets " + reset),
+                        Violation.unless(includes(kept, "connections"), "open connections are not counted"))
+                .flatMap(Optional::stream)
+                .findFirst();
+    }
+
+    private boolean hasCorrectStatus() {
+        // A rebalance ignores a pool without planned resets, although new connections may unbalance that pool.
+        boolean reachedShares = pools().stream()
+                .filter(pool -> sum(pool.stream(), "planned") > 0)
+                .flatMap(List::stream)
+                .allMatch(RebalanceResult::hasShare);
+        return hasStatus("stopped") || hasStatus(reachedShares ? "balanced" : "incomplete");
+    }
+
+    private boolean hasCorrectShares() {
+        // A target's connection limit can lower its share.
+        return service.has(Feature.MAX_CONNECTIONS) || pools().stream().allMatch(this::isSharedByWeight);
+    }
+
+    private boolean isSharedByWeight(List<JsonNode> pool) {
+        double perWeight = (double) sum(pool.stream(), "connections")
+                / pool.stream().mapToInt(this::weight).sum();
+        return pool.stream()
+                .allMatch(target -> Math.abs(target.path("share").asInt() - perWeight * weight(target)) < 1);
+    }
+
+    private boolean hasCorrectResets(List<Connection> reset) {
+        return reset.size() == report.path("reset").asInt()
+                && reset.size() <= report.path("planned").asInt()
+                && reset.size() == sum(targets(), "reset")
+                && includes(reset, "reset")
+                && reset.stream().allMatch(one -> one.plan.proxy().equals(proxy) && one.plan.kind() != Kind.UDP)
+                && targets()
+                        .allMatch(target -> target.path("reset").asInt()
+                                <= target.path("planned").asInt());
+    }
+
+    /** Whether this field of each server's targets is at least the number of the given connections to that server. */
+    private boolean includes(List<Connection> connections, String field) {
+        return Service.SERVERS.stream()
+                .allMatch(server -> sum(targets().filter(target -> server(target) == server), field)
+                        >= connections.stream()
+                                .filter(one -> one.server == server)
+                                .count());
+    }
+
+    private static boolean hasShare(JsonNode target) {
+        int share = target.path("share").asInt();
+        return Math.abs(target.path("connections").asInt() - share) <= Math.max(1, share * TOLERANCE);
+    }
+
+    private boolean hasStatus(String status) {
+        return report.path("status").asText().equals(status);
+    }
+
+    private Stream<JsonNode> targets() {
+        return report.path("targets").valueStream();
+    }
+
+    /** Weir balances each group's IPv4 and IPv6 targets separately. */
+    private Collection<List<JsonNode>> pools() {
+        return targets()
+                .collect(groupingBy(target -> List.of(
+                        target.path("group"), target.path("target-id").asText().startsWith("["))))
+                .values();
+    }
+
+    private int weight(JsonNode target) {
+        // All servers of a target file get the same weight.
+        return service.has(Feature.WEIGHTS) && !service.has(Feature.TARGET_FILES)
+                ? configuration.weight(server(target))
+                : 1;
+    }
+
+    private int server(JsonNode target) {
+        return Service.SERVERS.stream()
+                .filter(server -> service.targetIds(proxy, server)
+                        .contains(target.path("target-id").asText()))
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException(proxy + " has no target " + target));
+    }
+
+    private static int sum(Stream<JsonNode> targets, String field) {
+        return targets.mapToInt(target -> target.path(field).asInt()).sum();
+    }
+}
