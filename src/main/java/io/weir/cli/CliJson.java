@@ -1,25 +1,41 @@
 package io.weir.cli;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.views.ViewJson;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /** Writes and reads JSON. Field names are in kebab case, as in the configuration file. */
 public final class CliJson {
 
-    private static final ObjectMapper MAPPER = ViewJson.mapper(new JsonFactory())
-            .enable(SerializationFeature.INDENT_OUTPUT)
-            .build();
+    private static final JsonFactory PARSERS = new JsonFactory();
+    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+
+    /** Creates the mapper on first use. That is slow, and a command that only prints text needs no mapper. */
+    private static final class Writing {
+        static final ObjectMapper MAPPER = ViewJson.mapper(new JsonFactory())
+                .enable(SerializationFeature.INDENT_OUTPUT)
+                .build();
+    }
+
+    /** Converts the JSON value that starts at the parser's current token, and stops at the value's last token. */
+    @FunctionalInterface
+    public interface Parsing<T> {
+        T parse(JsonParser parser) throws IOException;
+    }
 
     /** Parses a large response without building its JSON tree. */
     public interface BodyReader {
@@ -30,7 +46,7 @@ public final class CliJson {
 
     public static String write(Object view) {
         try {
-            return MAPPER.writeValueAsString(view);
+            return Writing.MAPPER.writeValueAsString(view);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("cannot write as JSON: " + view, e);
         }
@@ -38,29 +54,63 @@ public final class CliJson {
 
     /** Writes a value on one line. */
     public static String line(Object view) {
-        return MAPPER.valueToTree(view).toString();
+        return Writing.MAPPER.valueToTree(view).toString();
     }
 
     public static Map<?, ?> map(JsonNode object) {
-        return MAPPER.convertValue(object, Map.class);
+        return Writing.MAPPER.convertValue(object, Map.class);
     }
 
     public static JsonNode read(byte[] text) throws IOException {
-        return MAPPER.readTree(text);
+        try (JsonParser parser = parser(text)) {
+            return parser.nextToken() == null ? MissingNode.getInstance() : tree(parser);
+        }
     }
 
     static JsonParser parser(byte[] text) throws IOException {
-        return MAPPER.createParser(text);
+        return PARSERS.createParser(text);
     }
 
-    /** Visits the elements of the array at a JSON pointer, without building the tree of the whole text. */
-    public static void forEach(byte[] text, String pointer, Consumer<JsonNode> visitor) throws IOException {
-        ObjectReader reader = MAPPER.readerFor(JsonNode.class);
-        try (MappingIterator<JsonNode> elements = (pointer.isEmpty() ? reader : reader.at(pointer)).readValues(text)) {
-            while (elements.hasNextValue()) {
-                visitor.accept(elements.nextValue());
+    /** Parses a JSON object or array while it arrives, and closes the stream. */
+    public static <T> T read(InputStream text, Parsing<T> parsing) throws IOException {
+        try (JsonParser parser = PARSERS.createParser(text)) {
+            JsonToken first = parser.nextToken();
+            if (first == null || !first.isStructStart()) {
+                throw new JsonParseException(parser, "expected an object or an array");
             }
+            return parsing.parse(parser);
         }
+    }
+
+    /** The {@link Parsing} that keeps the whole value as a tree. */
+    public static JsonNode tree(JsonParser parser) throws IOException {
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> {
+                ObjectNode object = NODES.objectNode();
+                for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+                    parser.nextToken();
+                    object.set(name, tree(parser));
+                }
+                yield object;
+            }
+            case START_ARRAY -> {
+                ArrayNode array = NODES.arrayNode();
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    array.add(tree(parser));
+                }
+                yield array;
+            }
+            case VALUE_STRING -> NODES.textNode(parser.getText());
+            case VALUE_TRUE, VALUE_FALSE -> NODES.booleanNode(parser.getBooleanValue());
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
+                switch (parser.getNumberType()) {
+                    case INT -> NODES.numberNode(parser.getIntValue());
+                    case LONG -> NODES.numberNode(parser.getLongValue());
+                    case BIG_INTEGER -> NODES.numberNode(parser.getBigIntegerValue());
+                    default -> NODES.numberNode(parser.getDoubleValue());
+                };
+            default -> NODES.nullNode();
+        };
     }
 
     /** Returns a top-level string field without parsing the rest; empty if it is missing or the JSON is invalid. */

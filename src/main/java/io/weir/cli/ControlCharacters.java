@@ -14,9 +14,14 @@ public final class ControlCharacters {
     private ControlCharacters() {}
 
     public static String replaceAll(String text) {
-        char[] characters = text.toCharArray();
-        replaceAll(characters, 0, characters.length);
-        return new String(characters);
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isISOControl(text.charAt(i))) {
+                char[] characters = text.toCharArray();
+                replaceAll(characters, i, characters.length);
+                return new String(characters);
+            }
+        }
+        return text;
     }
 
     public static void replaceAll(char[] text, int start, int end) {

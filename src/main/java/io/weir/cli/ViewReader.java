@@ -1,22 +1,31 @@
 package io.weir.cli;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.weir.admin.views.ViewJson;
+import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -31,25 +40,130 @@ public final class ViewReader {
     private interface Reader {
         @Nullable
         Object read(JsonNode json);
+
+        /** Converts the value at the parser's current token. */
+        default @Nullable Object parse(JsonParser parser) throws IOException {
+            return read(CliJson.tree(parser));
+        }
     }
 
-    /** How to build a record from a JSON object: its constructor, and one reader for each of its components. */
-    private record RecordType(Constructor<?> constructor, List<Reader> components) {}
+    /**
+     * A component of a record.
+     *
+     * @param key the name of its JSON field; null if the component is unwrapped
+     */
+    private record Component(@Nullable SerializedString key, Reader reader) {}
 
-    private static final Map<Class<?>, RecordType> RECORDS = new ConcurrentHashMap<>();
+    private record RecordReader(Constructor<?> constructor, Component[] components, Map<String, Integer> positions)
+            implements Reader {
+
+        @Override
+        public Object read(JsonNode object) {
+            return create(new Object[components.length], object);
+        }
+
+        @Override
+        public Object parse(JsonParser parser) throws IOException {
+            if (!parser.isExpectedStartObjectToken() || positions.size() < components.length) {
+                return read(CliJson.tree(parser));
+            }
+            Object[] values = new Object[components.length];
+            // Fields usually arrive in the order of the components, and comparing a name is faster than looking it up.
+            int next = 0;
+            while (true) {
+                boolean isNext = parser.nextFieldName(Objects.requireNonNull(components[next].key));
+                if (parser.hasToken(JsonToken.END_OBJECT)) {
+                    return create(values, MissingNode.getInstance());
+                }
+                int position = isNext ? next : positions.getOrDefault(parser.currentName(), -1);
+                parser.nextToken();
+                if (position < 0) {
+                    parser.skipChildren();
+                } else {
+                    values[position] = components[position].reader.parse(parser);
+                    next = (position + 1) % components.length;
+                }
+            }
+        }
+
+        /** Creates the record. The values that are still null are read from {@code object}. */
+        private Object create(Object[] values, JsonNode object) {
+            for (int i = 0; i < values.length; i++) {
+                if (values[i] == null) {
+                    SerializedString key = components[i].key;
+                    values[i] = components[i].reader.read(key == null ? object : object.path(key.getValue()));
+                }
+            }
+            try {
+                return constructor.newInstance(values);
+            } catch (ReflectiveOperationException failed) {
+                throw new IllegalStateException(
+                        "cannot read the node's response as "
+                                + constructor.getDeclaringClass().getSimpleName(),
+                        failed);
+            }
+        }
+    }
+
+    /** Reads a record inside another one. Its type is inspected only when it occurs, because reflection is slow. */
+    private record NestedReader(Class<?> view) implements Reader {
+
+        @Override
+        public Object read(JsonNode object) {
+            return recordReader(view).read(object);
+        }
+
+        @Override
+        public Object parse(JsonParser parser) throws IOException {
+            return recordReader(view).parse(parser);
+        }
+    }
+
+    private record ListReader(Reader element) implements Reader {
+
+        @Override
+        public Object read(JsonNode array) {
+            List<@Nullable Object> list = new ArrayList<>();
+            for (JsonNode json : array) {
+                list.add(element.read(json));
+            }
+            return list;
+        }
+
+        @Override
+        public Object parse(JsonParser parser) throws IOException {
+            if (!parser.isExpectedStartArrayToken()) {
+                return read(CliJson.tree(parser));
+            }
+            List<@Nullable Object> list = new ArrayList<>();
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                list.add(element.parse(parser));
+            }
+            return list;
+        }
+    }
+
+    private static final Map<Class<?>, RecordReader> RECORDS = new ConcurrentHashMap<>();
 
     private ViewReader() {}
 
     public static <T extends Record> T read(JsonNode object, Class<T> view) {
-        RecordType type = RECORDS.computeIfAbsent(view, ViewReader::inspect);
-        Object[] values = new Object[type.components().size()];
-        for (int i = 0; i < values.length; i++) {
-            values[i] = type.components().get(i).read(object);
+        return view.cast(recordReader(view).read(object));
+    }
+
+    /** Reads an object without building its tree, and skips the fields that the view lacks. */
+    public static <T extends Record> T parse(JsonParser parser, Class<T> view) throws IOException {
+        return view.cast(recordReader(view).parse(parser));
+    }
+
+    /** Visits the elements of an array, which are read as by {@link #parse}. */
+    public static <T extends Record> void forEach(JsonParser parser, Class<T> view, Consumer<T> visitor)
+            throws IOException {
+        if (!parser.isExpectedStartArrayToken()) {
+            throw new JsonParseException(parser, "expected an array");
         }
-        try {
-            return view.cast(type.constructor().newInstance(values));
-        } catch (ReflectiveOperationException failed) {
-            throw new IllegalStateException("cannot read the node's response as " + view.getSimpleName(), failed);
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+            visitor.accept(parse(parser, view));
         }
     }
 
@@ -66,21 +180,29 @@ public final class ViewReader {
                         .toList());
     }
 
-    private static RecordType inspect(Class<?> view) {
+    private static RecordReader recordReader(Class<?> view) {
+        return RECORDS.computeIfAbsent(view, ViewReader::inspect);
+    }
+
+    private static RecordReader inspect(Class<?> view) {
         PropertyNamingStrategies.KebabCaseStrategy kebab = new PropertyNamingStrategies.KebabCaseStrategy();
-        List<Reader> components = new ArrayList<>();
+        List<Component> components = new ArrayList<>();
+        Map<String, Integer> positions = new HashMap<>();
         List<Class<?>> classes = new ArrayList<>();
         for (RecordComponent component : view.getRecordComponents()) {
             boolean unwrapped = component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
             String key = kebab.translate(component.getName()).intern(); // lookups are faster: Jackson interns its keys
-            Reader value = reader(component.getGenericType());
-            components.add(unwrapped ? value : object -> value.read(object.path(key)));
+            if (!unwrapped) {
+                positions.put(key, components.size());
+            }
+            components.add(
+                    new Component(unwrapped ? null : new SerializedString(key), reader(component.getGenericType())));
             classes.add(component.getType());
         }
         try {
             Constructor<?> constructor = view.getDeclaredConstructor(classes.toArray(Class<?>[]::new));
             constructor.setAccessible(true);
-            return new RecordType(constructor, components);
+            return new RecordReader(constructor, components.toArray(Component[]::new), positions);
         } catch (NoSuchMethodException impossible) { // every record has its canonical constructor
             throw new AssertionError(impossible);
         }
@@ -92,12 +214,17 @@ public final class ViewReader {
         }
         Class<?> plain = type instanceof Class<?> known ? known : JsonNode.class;
         if (plain.isRecord()) {
-            return json -> read(json, plain.asSubclass(Record.class));
+            return new NestedReader(plain);
         }
         if (plain.isEnum()) {
             Map<String, Object> constants = Arrays.stream(plain.getEnumConstants())
                     .collect(Collectors.toMap(constant -> ViewJson.kebab((Enum<?>) constant), constant -> constant));
-            return json -> constants.get(json.asText().toLowerCase(Locale.ROOT).replace('_', '-'));
+            return json -> {
+                Object constant = constants.get(json.asText());
+                return constant != null
+                        ? constant
+                        : constants.get(json.asText().toLowerCase(Locale.ROOT).replace('_', '-'));
+            };
         }
         return switch (plain.getName()) {
             case "java.lang.String" -> json -> json.asText("");
@@ -122,6 +249,6 @@ public final class ViewReader {
                 return map;
             };
         }
-        return json -> json.valueStream().map(element::read).collect(Collectors.toCollection(ArrayList::new));
+        return new ListReader(element);
     }
 }

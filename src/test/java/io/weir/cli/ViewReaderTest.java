@@ -3,13 +3,18 @@ package io.weir.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.admin.routes.StatusRoutes;
 import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.admin.views.TargetViews.CircuitView;
+import io.weir.admin.views.TargetViews.HealthView;
 import io.weir.cli.render.TextFormat;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the CLI can parse API responses from nodes of older and newer versions. */
 class ViewReaderTest {
@@ -28,6 +33,26 @@ class ViewReaderTest {
         assertThat(status.outages()).isEmpty();
         assertThat(ViewReader.read(json("{}"), ClusterView.class).sync().shadowsByOwner())
                 .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{}",
+                "{'proxy-name':'a','targets':[{'target-id':'t','destination':'d','name':null,'status':'healthy'}]}",
+                "{'targets':[{'since-ms':5000000000,'checked-by':['x','y'],'target-id':'t'},{}],'proxy-name':'a'}",
+                "{'new':{'proxy-name':'b','more':[{}]},'proxy-name':'a','targets':[{'status':'ajar','down':true}]}",
+                "{'proxy-name':7,'targets':[null,3,{'check-duration-ms':1.5}],'original-weights':null}"
+            })
+    void parsing_a_stream_gives_the_same_record_as_reading_a_tree(String quoted) throws IOException {
+        byte[] text = quoted.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+        JsonNode tree = new ObjectMapper().readTree(text);
+
+        HealthView parsed =
+                CliJson.read(new ByteArrayInputStream(text), parser -> ViewReader.parse(parser, HealthView.class));
+
+        assertThat(parsed).isEqualTo(ViewReader.read(tree, HealthView.class));
+        assertThat(CliJson.read(text)).isEqualTo(tree);
     }
 
     @Test

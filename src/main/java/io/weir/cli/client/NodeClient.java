@@ -1,8 +1,8 @@
 package io.weir.cli.client;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.weir.admin.HttpError;
 import io.weir.admin.HttpError.ErrorView;
 import io.weir.admin.routes.StatusRoutes.ReadyView;
 import io.weir.cli.CliJson;
@@ -22,13 +22,13 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
@@ -83,6 +83,44 @@ public final class NodeClient {
         return new Pending(API + path);
     }
 
+    /** Sends a GET, and parses the response on another thread while it arrives. The result waits for that thread. */
+    public <T> Supplier<T> getAsync(String path, CliJson.Parsing<T> parsing) {
+        CompletableFuture<T> result = CompletableFuture.supplyAsync(
+                () -> frozenNodes.await(() -> parse(API + path, parsing), this::probeTimesOut, () -> frozen(false)),
+                Thread.ofPlatform().daemon()::start);
+        return () -> join(result);
+    }
+
+    private <T> T parse(String path, CliJson.Parsing<T> parsing) {
+        try {
+            HttpURLConnection http = connected(request("GET", path, 0));
+            try {
+                return CliJson.read(body(http), parsing);
+            } catch (JsonProcessingException notJson) {
+                throw notWeir("HTTP " + http.getResponseCode() + " without JSON");
+            }
+        } catch (IOException failed) {
+            throw address.unreachable(failed);
+        }
+    }
+
+    /** @throws CommandFailure if the node refuses the request */
+    private InputStream body(HttpURLConnection http) throws IOException {
+        if (http.getResponseCode() >= 400) {
+            InputStream error = http.getErrorStream();
+            throw refusal(new Response(http.getResponseCode(), error == null ? new byte[0] : error.readAllBytes()));
+        }
+        return http.getInputStream();
+    }
+
+    private static <T> T join(CompletableFuture<T> request) {
+        try {
+            return request.join();
+        } catch (CompletionException failed) {
+            throw failed.getCause() instanceof CommandFailure failure ? failure : failed;
+        }
+    }
+
     public final class Pending {
         private final CompletableFuture<byte[]> prefix = new CompletableFuture<>();
         private final CompletableFuture<Response> response;
@@ -95,22 +133,18 @@ public final class NodeClient {
         }
 
         public JsonNode json() {
-            return NodeClient.this.json(response());
-        }
-
-        /** Visits the elements of one array of a large response, as {@link CliJson#forEach} does. */
-        public void forEach(String pointer, Consumer<JsonNode> visitor) {
-            read(body -> CliJson.forEach(body, pointer, visitor));
+            return NodeClient.this.json(join(response));
         }
 
         public void read(CliJson.BodyReader reader) {
-            if (response().status() >= 400) {
-                throw refusal(response());
+            Response whole = join(response);
+            if (whole.status() >= 400) {
+                throw refusal(whole);
             }
             try {
-                reader.read(response().body());
+                reader.read(whole.body());
             } catch (IOException notJson) {
-                throw notWeir("HTTP " + response().status() + " without JSON");
+                throw notWeir("HTTP " + whole.status() + " without JSON");
             }
         }
 
@@ -120,15 +154,7 @@ public final class NodeClient {
          */
         public Optional<String> peek(String field) {
             return CliJson.peek(prefix.join(), field)
-                    .or(() -> CliJson.peek(response().body(), field));
-        }
-
-        private Response response() {
-            try {
-                return response.join();
-            } catch (CompletionException failed) {
-                throw failed.getCause() instanceof CommandFailure failure ? failure : failed;
-            }
+                    .or(() -> CliJson.peek(join(response).body(), field));
         }
     }
 
@@ -187,12 +213,7 @@ public final class NodeClient {
         try {
             HttpURLConnection http = connected(request("POST", API + path, 0));
             http.getOutputStream().close();
-            if (http.getResponseCode() >= 400) {
-                InputStream error = http.getErrorStream();
-                throw refusal(new Response(http.getResponseCode(), error == null ? new byte[0] : error.readAllBytes()));
-            }
-            BufferedReader lines =
-                    new BufferedReader(new InputStreamReader(http.getInputStream(), StandardCharsets.UTF_8));
+            BufferedReader lines = new BufferedReader(new InputStreamReader(body(http), StandardCharsets.UTF_8));
             try {
                 for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                     if (line.startsWith("data:")
@@ -356,29 +377,7 @@ public final class NodeClient {
     }
 
     private CommandFailure refusal(Response response) {
-        ErrorView error = error(response);
-        String message = error.error().isEmpty() ? "HTTP " + response.status() : error.error();
-        return switch (response.status()) {
-            case 401 ->
-                new CommandFailure(
-                        ExitCode.UNSUPPORTED,
-                        "the node at " + address.url() + " requires "
-                                + (address.key().isPresent() ? "a different API key" : "an API key")
-                                + ": pass the key file with --key-file, or the node's configuration with -c");
-            case 403 ->
-                new CommandFailure(
-                        ExitCode.UNSUPPORTED, "the node at " + address.url() + " refused the request: " + message);
-            case 400, 422 -> new CommandFailure(ExitCode.USAGE, details(message, error.details()));
-            default -> new CommandFailure(ExitCode.FAILED, message);
-        };
-    }
-
-    private static List<String> details(String message, List<HttpError.Detail> details) {
-        return details.size() < 2
-                ? List.of(message.replaceFirst("^\\?", "")) // drop the "?" that marks a query parameter
-                : details.stream()
-                        .map(detail -> detail.path() + ": " + detail.message())
-                        .toList();
+        return Refusals.of(address, response.status(), error(response));
     }
 
     /** Builds a path from segments, which may contain any character. */

@@ -86,6 +86,10 @@ final class HealthCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
+        if (proxy == null && !isJson()) {
+            print(node.getAsync("health", TargetRow::parse).get());
+            return ExitCode.DONE;
+        }
         if (proxy == null || target == null) {
             JsonNode health = proxy == null
                     ? node.get("health")
@@ -135,9 +139,12 @@ final class HealthCommand extends NodeCommand {
         return result.success() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    /** Prints the targets. If health checks are divided among nodes, a column shows which nodes check each target. */
     private void print(JsonNode json) {
-        List<TargetRow> rows = ViewReader.list(json, TargetRow.class);
+        print(ViewReader.list(json, TargetRow.class));
+    }
+
+    /** Prints the targets. If health checks are divided among nodes, a column shows which nodes check each target. */
+    private void print(List<TargetRow> rows) {
         boolean isShared =
                 rows.stream().anyMatch(row -> !row.health().checkedBy().isEmpty());
         List<String> headings = isShared

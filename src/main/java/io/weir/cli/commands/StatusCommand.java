@@ -1,6 +1,8 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.StatusView;
 import io.weir.cli.client.NodeClient;
@@ -46,8 +48,12 @@ final class StatusCommand extends PrintingCommand {
     }
 
     private Runnable fromNode(NodeClient node) {
-        NodeStatus status = NodeStatus.of(node, isJson());
-        return () -> show(status.json(), () -> status.print(out(), common.verbose));
+        if (isJson()) {
+            JsonNode json = NodeStatus.json(node);
+            return () -> out().println(CliJson.write(json));
+        }
+        NodeStatus status = NodeStatus.of(node);
+        return () -> status.print(out(), common.verbose);
     }
 
     private Runnable fromPins(Path pinPath) {

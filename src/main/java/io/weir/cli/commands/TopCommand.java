@@ -7,13 +7,17 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.NodeStatus;
+import io.weir.cli.render.TargetRow;
 import io.weir.cli.render.Terminal;
 import io.weir.cli.render.TextFormat;
 import io.weir.cli.render.TopFrame;
 import io.weir.cli.render.TopRow;
+import io.weir.cli.render.TrafficCounters;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -50,6 +54,12 @@ final class TopCommand extends NodeCommand {
     private boolean reversed;
     private Optional<String> backup = Optional.empty();
 
+    private record Sample(TrafficCounters traffic, List<TargetRow> targets) {
+        TopFrame since(Sample before) {
+            return TopFrame.between(targets, before.traffic, traffic);
+        }
+    }
+
     @Override
     void validateOptions() {
         refuseIf(
@@ -65,7 +75,7 @@ final class TopCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        TopFrame.Sample first = sample(node);
+        Sample first = sample(node, false);
         Optional<Terminal> terminal = isJson() ? Optional.empty() : Terminal.open();
         try {
             if (terminal.isPresent()) {
@@ -82,28 +92,29 @@ final class TopCommand extends NodeCommand {
         }
     }
 
-    private TopFrame.Sample sample(NodeClient node) {
+    /** @param withTargets whether the targets' health is needed; the first sample only provides the starting counts */
+    private Sample sample(NodeClient node, boolean withTargets) {
+        Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
+        Supplier<List<TargetRow>> targets = withTargets ? node.getAsync("health", TargetRow::parse) : List::of;
         backup = NodeStatus.backupNote(node);
-        return TopFrame.Sample.at(node);
+        return new Sample(traffic.get(), targets.get());
     }
 
     private Duration interval() {
         return Duration.ofNanos((long) (interval * 1e9));
     }
 
-    private void print(NodeClient node, TopFrame.Sample first) throws InterruptedException {
-        TopFrame.Sample before = first;
+    private void print(NodeClient node, Sample first) throws InterruptedException {
+        Sample before = first;
         for (int page = 0; page < (pages == null ? 1 : pages) && !out().checkError(); page++) {
             Thread.sleep(interval());
-            TopFrame.Sample now = sample(node);
-            TopFrame frame = TopFrame.between(before, now);
+            Sample now = sample(node, true);
+            TopFrame frame = now.since(before);
             before = now;
             if (isJson()) {
                 out().println(CliJson.line(frame.sorted(order, reversed)));
             } else {
-                frame.lines(head(node), order, reversed, Integer.MAX_VALUE, Integer.MAX_VALUE)
-                        .forEach(out()::println);
-                out().println();
+                out().println(String.join("\n", frame.lines(head(node), order, reversed, UNLIMITED, UNLIMITED)) + "\n");
             }
         }
     }
@@ -112,15 +123,16 @@ final class TopCommand extends NodeCommand {
         return backup.orElse("weir at " + node.address() + ", by " + sort + (reversed ? ", reversed" : ""));
     }
 
-    private void draw(NodeClient node, TopFrame.Sample first, Terminal terminal) throws InterruptedException {
-        TopFrame.Sample before = first;
-        TopFrame frame = TopFrame.between(first, first);
+    private void draw(NodeClient node, Sample first, Terminal terminal) throws InterruptedException {
+        Sample before = first;
+        TopFrame frame =
+                TopFrame.between(node.getAsync("health", TargetRow::parse).get(), first.traffic(), first.traffic());
         String error = "";
         for (int page = 0; page <= (pages == null ? UNLIMITED - 1 : pages); page++) {
             if (page > 0) {
                 try {
-                    TopFrame.Sample now = sample(node);
-                    frame = TopFrame.between(before, now);
+                    Sample now = sample(node, true);
+                    frame = now.since(before);
                     before = now;
                     error = "";
                 } catch (CommandFailure failed) { // not fatal, because the node may be restarting

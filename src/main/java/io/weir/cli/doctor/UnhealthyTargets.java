@@ -4,9 +4,9 @@ package io.weir.cli.doctor;
 import static io.weir.node.host.Finding.warning;
 
 import io.weir.admin.views.TargetViews.TargetHealthView;
-import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.TargetRow;
 import io.weir.model.AdminApi;
 import io.weir.model.Desired;
 import io.weir.model.Plural;
@@ -33,15 +33,12 @@ final class UnhealthyTargets {
         }
         Map<List<String>, Finding> byTarget = new LinkedHashMap<>(); // a target can be in several pools of a proxy
         NodeClient node = new NodeClient(NodeAddress.of(api));
-        node.getAsync("health").forEach("", proxy -> {
-            String name = proxy.path("proxy-name").asText();
-            for (TargetHealthView target : ViewReader.list(proxy.path("targets"), TargetHealthView.class)) {
-                List<String> key = List.of(name, target.targetId());
-                if (target.status() == HealthTrack.Status.UNHEALTHY && !reported.contains(key)) {
-                    byTarget.putIfAbsent(key, finding(name, target));
-                }
+        for (TargetRow row : node.getAsync("health", TargetRow::parse).get()) {
+            List<String> key = List.of(row.proxyName(), row.health().targetId());
+            if (row.health().status() == HealthTrack.Status.UNHEALTHY && !reported.contains(key)) {
+                byTarget.putIfAbsent(key, finding(row.proxyName(), row.health()));
             }
-        });
+        }
         List<Finding> findings =
                 new ArrayList<>(byTarget.values().stream().limit(MAX_LISTED).toList());
         if (byTarget.size() > MAX_LISTED) {

@@ -1,18 +1,16 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.StatusRoutes.OutageView;
 import io.weir.admin.routes.StatusRoutes.StatusView;
 import io.weir.admin.routes.StatusRoutes.VipView;
-import io.weir.admin.routes.TrafficRoutes.FailureView;
 import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.admin.views.TargetViews.CircuitView;
 import io.weir.admin.views.TargetViews.DrainView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
+import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
@@ -20,46 +18,55 @@ import io.weir.cli.client.NodeClient;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.DrainStatus;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
- * The output of {@code weir status} for a running node. It keeps the admin API's responses as JSON, so that
- * {@code --json} also prints fields that newer nodes add.
+ * The output of {@code weir status} for a running node.
  *
- * @param status the response of {@code GET status}
- * @param targets one {@link TargetRow} per target, as JSON; filled only for JSON output
- * @param rows the parsed targets; filled only for text output
- * @param failures the counts of failed connections; nodes of earlier versions send none
+ * @param circuits the circuits that are not closed
  */
 public record NodeStatus(
         String url,
-        JsonNode status,
-        JsonNode targets,
+        StatusView node,
         List<TargetRow> rows,
-        JsonNode circuits,
-        JsonNode drains,
-        JsonNode failures,
-        JsonNode cluster) {
+        TrafficCounters traffic,
+        List<CircuitView> circuits,
+        List<DrainView> drains,
+        ClusterView peers) {
 
-    public static NodeStatus of(NodeClient node, boolean forJson) {
-        NodeClient.Pending status = node.getAsync("status");
-        NodeClient.Pending health = node.getAsync("health");
-        NodeClient.Pending traffic = node.getAsync("traffic");
-        NodeClient.Pending circuits = node.getAsync("circuits");
-        NodeClient.Pending cluster = node.getAsync("cluster/status");
-        JsonNode summary = status.json();
-        ArrayNode failures = JsonNodeFactory.instance.arrayNode();
-        traffic.forEach("/failures", failures::add);
+    public static NodeStatus of(NodeClient node) {
+        Supplier<List<TargetRow>> health = node.getAsync("health", TargetRow::parse);
+        Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
+        Supplier<List<CircuitView>> circuits = node.getAsync(
+                "circuits", matching(CircuitView.class, circuit -> circuit.state() != CircuitStatus.State.CLOSED));
+        Supplier<List<DrainView>> drains = node.getAsync(
+                "drains", matching(DrainView.class, drain -> drain.status() != DrainStatus.State.CANCELLED));
+        Supplier<ClusterView> peers =
+                node.getAsync("cluster/status", parser -> ViewReader.parse(parser, ClusterView.class));
         return new NodeStatus(
                 node.address().url().toString(),
-                summary,
-                forJson ? TargetRow.json(health.json(), traffic.json()) : MissingNode.getInstance(),
-                forJson ? List.of() : TargetRow.read(health, traffic),
-                circuits.json(),
-                node.get("drains"),
-                failures,
-                cluster.json());
+                ViewReader.read(node.get("status"), StatusView.class),
+                health.get(),
+                traffic.get(),
+                circuits.get(),
+                drains.get(),
+                peers.get());
+    }
+
+    private static <T extends Record> CliJson.Parsing<List<T>> matching(Class<T> view, Predicate<T> wanted) {
+        return parser -> {
+            List<T> found = new ArrayList<>();
+            ViewReader.forEach(parser, view, element -> {
+                if (wanted.test(element)) {
+                    found.add(element);
+                }
+            });
+            return found;
+        };
     }
 
     /** Returns a note if the node uses VRRP but is not a master, which explains why it has no traffic. */
@@ -79,16 +86,22 @@ public record NodeStatus(
         }
     }
 
-    /** Returns the status as JSON. It has the fields of {@link io.weir.cli.StatusView}, plus those of the admin API. */
-    public ObjectNode json() {
-        ObjectNode node = ((ObjectNode) status).deepCopy();
+    /**
+     * Requests the status as JSON. It has the fields of {@link io.weir.cli.StatusView}, plus those of the admin API.
+     * The responses stay JSON, so that the fields that newer nodes add are printed too.
+     */
+    public static ObjectNode json(NodeClient client) {
+        Supplier<JsonNode> health = client.getAsync("health", CliJson::tree);
+        Supplier<JsonNode> traffic = client.getAsync("traffic", CliJson::tree);
+        Supplier<JsonNode> circuits = client.getAsync("circuits", CliJson::tree);
+        ObjectNode node = (ObjectNode) client.get("status");
         ObjectNode json = JsonNodeFactory.instance.objectNode();
-        json.put("source", "node").put("url", url);
+        json.put("source", "node").put("url", client.address().url().toString());
         json.set("interfaces", node.remove("interfaces"));
-        json.set("targets", targets);
-        json.set("circuits", circuits);
-        json.set("drains", drains);
-        json.set("failures", failures);
+        json.set("targets", TargetRow.json(health.get(), traffic.get()));
+        json.set("circuits", circuits.get());
+        json.set("drains", client.get("drains"));
+        traffic.get().path("failures").forEach(json.putArray("failures")::add);
         json.set("verdicts", node.remove("verdicts"));
         json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // older nodes omit it
         json.set("obstacles", node.remove("obstacles"));
@@ -99,12 +112,11 @@ public record NodeStatus(
 
     /** Prints problems first, then the targets, then details. Attached interfaces are listed only if verbose. */
     public void print(PrintWriter out, boolean verbose) {
-        StatusView node = ViewReader.read(status, StatusView.class);
         out.println("weir " + node.version() + " at " + url + ", up " + TextFormat.duration(node.uptimeMs()));
         out.println("the configuration is " + (node.synchronised() ? "applied" : "not fully applied yet"));
-        printProblems(node, out);
+        printProblems(out);
         printPools(out);
-        printAddresses(node, out);
+        printAddresses(out);
         new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS")
                 .rows(node.hellos(), row -> List.of(row.proxyName(), row.outcome(), row.connections()))
                 .printSection(out);
@@ -121,7 +133,7 @@ public record NodeStatus(
         }
     }
 
-    private void printProblems(StatusView node, PrintWriter out) {
+    private void printProblems(PrintWriter out) {
         node.lastError().ifPresent(error -> out.println("last error: " + error));
         for (OutageView outage : node.outages()) {
             out.println("problem for " + TextFormat.duration(outage.sinceMs()) + " (" + outage.kind() + "): "
@@ -135,7 +147,6 @@ public record NodeStatus(
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
         // Warn if this node has no live peers. If they were all shut down cleanly, no other warning would show that.
-        ClusterView peers = ViewReader.read(cluster, ClusterView.class);
         if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(
                     "warning: no peer is alive, so a failure of this host would end its connections; see 'weir cluster'");
@@ -144,22 +155,19 @@ public record NodeStatus(
 
     private void printPools(PrintWriter out) {
         out.println();
-        TargetRow.print(rows, out, List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"), NodeStatus::cells);
+        TargetRow.print(rows, out, List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"), this::cells);
         new Table("FAILED CONNECTIONS OF", "TARGET", "WHY", "CONNECTIONS")
                 .rows(
-                        ViewReader.list(failures, FailureView.class),
+                        traffic.failures(),
                         row -> List.of(row.proxyName(), row.targetId().orElse("-"), row.failure(), row.connections()))
                 .printSection(out);
-        if (!failures.isEmpty()) {
+        if (!traffic.failures().isEmpty()) {
             out.println("these are totals since the last reboot or 'weir detach'");
             out.println("'weir connections --failed' lists the latest, and explains each reason");
         }
-        List<CircuitView> open = ViewReader.list(circuits, CircuitView.class).stream()
-                .filter(circuit -> circuit.state() != CircuitStatus.State.CLOSED)
-                .toList();
         new Table("CIRCUIT OF", "PROXY", "STATE", "SINCE", "WHY")
                 .rows(
-                        open,
+                        circuits,
                         row -> List.of(
                                 row.targetId(),
                                 row.proxyName(),
@@ -167,26 +175,25 @@ public record NodeStatus(
                                 TextFormat.duration(row.sinceMs()),
                                 row.why()))
                 .printSection(out);
-        List<DrainView> drained = ViewReader.list(drains, DrainView.class).stream()
-                .filter(drain -> drain.status() != DrainStatus.State.CANCELLED)
-                .toList();
-        if (!drained.isEmpty()) {
+        if (!drains.isEmpty()) {
             out.println();
-            DrainRows.print(drained, out);
+            DrainRows.print(drains, out);
         }
     }
 
-    private static List<?> cells(TargetRow row) {
+    private List<?> cells(TargetRow row) {
         TargetHealthView target = row.health();
         return List.of(
                 target.originalWeight(),
                 target.effectiveWeight(),
-                row.volume().map(volume -> String.valueOf(volume.active())).orElse("-"),
+                traffic.of(row.key())
+                        .map(counters -> String.valueOf(counters.volume().active()))
+                        .orElse("-"),
                 target.forced().map(up -> up ? "forced up" : "forced down").orElse(TextFormat.word(target.status())),
                 target.reason());
     }
 
-    private static void printAddresses(StatusView node, PrintWriter out) {
+    private void printAddresses(PrintWriter out) {
         new Table("VRRP INSTANCE", "ROLE", "SINCE")
                 .rows(node.vips(), row -> List.of(row.instance(), row.role(), TextFormat.duration(row.sinceMs())))
                 .printSection(out);

@@ -8,7 +8,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 
 /** A table of text. Each column is as wide as its longest cell, and numbers are aligned to the right. */
 public final class Table {
@@ -19,20 +18,21 @@ public final class Table {
     /** The minimum width of a wrapped column. With less, each line would hold only one word. */
     private static final int MIN_TEXT_WIDTH = 24;
 
-    private static final String GAP = "  ";
+    /** The number of spaces between two columns. */
+    private static final int GAP = 2;
 
     private static final Pattern UNIT = Pattern.compile(" ?[kMGT]");
 
-    private final List<List<String>> rows = new ArrayList<>();
+    private final List<String[]> rows = new ArrayList<>();
 
     public Table(String... head) {
-        rows.add(List.of(head));
+        rows.add(head.clone());
     }
 
     public void row(Object... cells) {
-        List<String> row = new ArrayList<>();
-        for (Object cell : cells) {
-            row.add(ControlCharacters.replaceAll(String.valueOf(cell)));
+        String[] row = new String[cells.length];
+        for (int column = 0; column < cells.length; column++) {
+            row[column] = ControlCharacters.replaceAll(String.valueOf(cells[column]));
         }
         rows.add(row);
     }
@@ -56,21 +56,25 @@ public final class Table {
 
     /** Prints the table with its last column wrapped, so that lines are not longer than {@link #WIDTH}. */
     public void printWrapped(PrintWriter out) {
-        int last = rows.getFirst().size() - 1;
-        int indent = 0;
+        out.println(String.join("\n", wrappedLines()));
+    }
+
+    List<String> wrappedLines() {
+        int last = rows.getFirst().length - 1;
+        int available = WIDTH;
         for (int column = 0; column < last; column++) {
-            indent += width(column) + GAP.length();
+            available -= width(column) + GAP;
         }
-        Table wrapped = new Table(rows.getFirst().toArray(String[]::new));
-        for (List<String> row : rows.subList(1, rows.size())) {
-            String[] cells = row.toArray(new String[0]);
-            for (String part : wrap(row.get(last), Math.max(MIN_TEXT_WIDTH, WIDTH - indent))) {
+        Table wrapped = new Table(rows.getFirst());
+        for (String[] row : rows.subList(1, rows.size())) {
+            String[] cells = row.clone();
+            for (String part : wrap(row[last], Math.max(MIN_TEXT_WIDTH, available))) {
                 cells[last] = part;
-                wrapped.rows.add(List.of(cells));
+                wrapped.rows.add(cells.clone());
                 Arrays.fill(cells, "");
             }
         }
-        wrapped.print(out);
+        return wrapped.lines();
     }
 
     /** Wraps text at spaces. A word that is longer than a line is not split. */
@@ -92,35 +96,40 @@ public final class Table {
     }
 
     public List<String> lines() {
-        int columns = rows.getFirst().size();
-        int[] widths = IntStream.range(0, columns).map(this::width).toArray();
-        List<Boolean> numeric =
-                IntStream.range(0, columns).mapToObj(this::isNumeric).toList();
+        int columns = rows.getFirst().length;
+        int[] widths = new int[columns];
+        boolean[] numeric = new boolean[columns];
+        for (int column = 0; column < columns; column++) {
+            widths[column] = width(column);
+            numeric[column] = isNumeric(column);
+        }
+        // Copying the cells into a line of spaces is several times faster than appending each cell and its padding.
+        char[] line = new char[Arrays.stream(widths).sum() + columns * GAP];
         List<String> lines = new ArrayList<>();
-        for (List<String> row : rows) {
-            StringBuilder line = new StringBuilder();
-            for (int column = 0; column < row.size(); column++) {
-                int space = widths[column] - row.get(column).length();
-                int before = numeric.get(column) ? space : 0;
-                line.repeat(' ', before)
-                        .append(row.get(column))
-                        .repeat(' ', space - before)
-                        .append(GAP);
+        for (String[] row : rows) {
+            Arrays.fill(line, ' ');
+            for (int column = 0, start = 0; column < row.length; start += widths[column++] + GAP) {
+                int length = row[column].length();
+                row[column].getChars(0, length, line, numeric[column] ? start + widths[column] - length : start);
             }
-            lines.add(line.toString().stripTrailing());
+            lines.add(new String(line).stripTrailing());
         }
         return lines;
     }
 
     private int width(int column) {
-        return rows.stream().mapToInt(row -> row.get(column).length()).max().orElse(0);
+        int width = 0;
+        for (String[] row : rows) {
+            width = Math.max(width, row[column].length());
+        }
+        return width;
     }
 
     /** Whether all cells are numbers. Empty cells and dashes stand for missing numbers. */
     private boolean isNumeric(int column) {
         boolean hasNumber = false;
-        for (List<String> row : rows.subList(1, rows.size())) {
-            String cell = row.get(column);
+        for (String[] row : rows.subList(1, rows.size())) {
+            String cell = row[column];
             if (isNumber(cell)) {
                 hasNumber = true;
             } else if (!cell.isEmpty() && !cell.equals("-")) {

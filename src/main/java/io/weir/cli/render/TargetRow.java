@@ -1,41 +1,45 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.weir.admin.routes.TrafficRoutes.VolumeView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
 import io.weir.cli.ViewReader;
-import io.weir.cli.client.NodeClient;
 import io.weir.model.TargetSource;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/**
- * One target of a proxy or route, with its health and traffic.
- *
- * @param opened the number of connections since the counters started
- * @param volume empty if the target has no counters, or they were not requested
- * @param failed the number of failed connections
- */
-public record TargetRow(
-        String proxyName,
-        @JsonUnwrapped TargetHealthView health,
-        long opened,
-        Optional<VolumeView> volume,
-        long failed) {
+/** One target of a proxy or route, with its health. */
+public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health) {
 
-    List<String> key() {
-        return List.of(proxyName, health.targetId());
+    /** Identifies a target's counters. The methods are written by hand, because the generated ones start slowly. */
+    record Key(String proxyName, String targetId) {
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Key key && targetId.equals(key.targetId) && proxyName.equals(key.proxyName);
+        }
+
+        @Override
+        public int hashCode() {
+            return proxyName.hashCode() * 65_599 + targetId.hashCode();
+        }
+    }
+
+    /** The part of an element of {@code GET health} that commands print. */
+    private record ProxyHealth(String proxyName, List<TargetHealthView> targets) {}
+
+    Key key() {
+        return new Key(proxyName, health.targetId());
     }
 
     /**
@@ -73,19 +77,13 @@ public record TargetRow(
         return rows;
     }
 
-    /** Parses each target's health and traffic volume. This is far cheaper than {@link #json} for many targets. */
-    static List<TargetRow> read(NodeClient.Pending health, NodeClient.Pending traffic) {
-        Map<List<String>, VolumeView> volumes = new HashMap<>();
-        traffic.forEach(
-                "/targets", row -> volumes.put(keyOf(row), ViewReader.read(row.path("volume"), VolumeView.class)));
+    /** Parses the response of {@code GET health}. This is far cheaper than {@link #json} for many targets. */
+    public static List<TargetRow> parse(JsonParser health) throws IOException {
         List<TargetRow> rows = new ArrayList<>();
-        health.forEach("", proxy -> {
-            String name = proxy.path("proxy-name").asText();
-            for (TargetHealthView target : ViewReader.list(proxy.path("targets"), TargetHealthView.class)) {
-                VolumeView volume = volumes.get(List.of(name, target.targetId()));
-                rows.add(new TargetRow(name, target, 0, Optional.ofNullable(volume), 0));
-            }
-        });
+        ViewReader.forEach(
+                health,
+                ProxyHealth.class,
+                proxy -> proxy.targets().forEach(target -> rows.add(new TargetRow(proxy.proxyName(), target))));
         return rows;
     }
 
@@ -105,22 +103,27 @@ public record TargetRow(
         String[] heading =
                 Stream.concat(Stream.of("  TARGET"), headings.stream()).toArray(String[]::new);
         for (TargetRow row : rows) {
-            String target = "  " + row.health.targetId()
-                    + row.health.name().map(name -> " " + name).orElse("")
-                    + TargetSource.parse(row.health.destination())
-                            .filter(source -> !source.text().equals(row.health.targetId()))
-                            .map(source -> " from " + source.text())
-                            .orElse("");
             List<Object> line = new ArrayList<>(cells.apply(row));
-            line.addFirst(target);
+            line.addFirst(row.label());
             tables.computeIfAbsent(row.group(), _ -> new Table(heading)).row(line.toArray());
         }
-        String separator = "";
-        for (Map.Entry<String, Table> table : tables.entrySet()) {
-            out.println(separator + table.getKey());
-            table.getValue().printWrapped(out);
-            separator = "\n";
-        }
+        // Print all tables at once, because each println is a system call.
+        StringBuilder text = new StringBuilder();
+        tables.forEach((group, table) -> {
+            text.append(text.isEmpty() ? "" : "\n").append(group).append('\n');
+            table.wrappedLines().forEach(line -> text.append(line).append('\n'));
+        });
+        out.print(text);
+        out.flush();
+    }
+
+    private String label() {
+        return "  " + health.targetId()
+                + health.name().map(name -> " " + name).orElse("")
+                + TargetSource.parse(health.destination())
+                        .filter(source -> !source.text().equals(health.targetId()))
+                        .map(source -> " from " + source.text())
+                        .orElse("");
     }
 
     private String group() {

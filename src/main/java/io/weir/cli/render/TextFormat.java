@@ -20,7 +20,7 @@ public final class TextFormat {
             unit++;
         }
         boolean isWhole = scaled >= 99.95 || (unit == 0 && scaled == Math.rint(scaled));
-        return String.format(Locale.ROOT, isWhole ? "%.0f" : "%.1f", scaled)
+        return (isWhole ? Long.toString(Math.round(scaled)) : String.format(Locale.ROOT, "%.1f", scaled))
                 + (unit == 0 ? "" : " " + UNITS.charAt(unit));
     }
 

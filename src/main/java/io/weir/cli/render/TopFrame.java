@@ -1,14 +1,8 @@
 package io.weir.cli.render;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import io.weir.admin.routes.TrafficRoutes.FailureView;
-import io.weir.admin.routes.TrafficRoutes.TrafficView;
-import io.weir.cli.ViewReader;
-import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.TrafficCounters.Counters;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,35 +19,24 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
     /** The number of lines that are not target rows: the page header, the table heading, and the hidden row count. */
     private static final int OTHER_LINES = 5;
 
-    private static final TargetRow NEW_TARGET = ViewReader.read(MissingNode.getInstance(), TargetRow.class);
-
-    public record Sample(long nanos, List<TargetRow> targets, Map<String, Long> failedWithoutTarget) {
-
-        public static Sample at(NodeClient node) {
-            JsonNode traffic = node.get("traffic");
-            Map<String, Long> failed = ViewReader.read(traffic, TrafficView.class).failures().stream()
-                    .filter(row -> row.targetId().isEmpty())
-                    .collect(Collectors.toMap(FailureView::proxyName, FailureView::connections, Long::sum));
-            return new Sample(
-                    System.nanoTime(),
-                    ViewReader.list(TargetRow.json(node.get("health"), traffic), TargetRow.class),
-                    failed);
-        }
-    }
-
-    /** Computes the rates between two samples. A target gets one row per proxy, even if several routes use it. */
-    public static TopFrame between(Sample before, Sample now) {
-        Map<List<String>, TargetRow> old = new HashMap<>();
-        before.targets().forEach(row -> old.putIfAbsent(row.key(), row));
+    /** Computes the rates between two readings. A target gets one row per proxy, even if several routes use it. */
+    public static TopFrame between(List<TargetRow> targets, TrafficCounters before, TrafficCounters now) {
         double seconds = Math.max(1, now.nanos() - before.nanos()) / 1e9;
-        Map<List<String>, TopRow> rows = new LinkedHashMap<>();
-        now.targets()
-                .forEach(row -> rows.computeIfAbsent(
-                        row.key(), key -> TopRow.between(old.getOrDefault(key, NEW_TARGET), row, seconds)));
+        Map<TargetRow.Key, TopRow> rows = LinkedHashMap.newLinkedHashMap(targets.size());
+        for (TargetRow row : targets) {
+            rows.computeIfAbsent(
+                    row.key(),
+                    key -> TopRow.between(
+                            row,
+                            before.of(key).orElse(Counters.ZERO),
+                            now.of(key).orElse(Counters.ZERO),
+                            seconds));
+        }
+        Map<String, Long> failedBefore = before.failedWithoutTarget();
         Map<String, Double> unserved = new TreeMap<>();
         now.failedWithoutTarget()
-                .forEach((proxy, count) -> unserved.put(
-                        proxy, TopRow.rate(before.failedWithoutTarget().getOrDefault(proxy, 0L), count, seconds)));
+                .forEach((proxy, count) ->
+                        unserved.put(proxy, TopRow.rate(failedBefore.getOrDefault(proxy, 0L), count, seconds)));
         unserved.values().removeIf(rate -> rate == 0);
         return new TopFrame(List.copyOf(rows.values()), unserved);
     }

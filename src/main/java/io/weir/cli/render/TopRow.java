@@ -1,9 +1,8 @@
 package io.weir.cli.render;
 
 import io.weir.admin.routes.TrafficRoutes.VolumeView;
+import io.weir.cli.render.TrafficCounters.Counters;
 import java.util.Comparator;
-import java.util.function.Function;
-import java.util.function.ToDoubleFunction;
 
 /**
  * One row of {@code weir top}: a target's traffic in one proxy. With {@code --json}, this record is printed as JSON.
@@ -48,22 +47,21 @@ public record TopRow(
         }
     }
 
-    static TopRow between(TargetRow before, TargetRow now, double seconds) {
-        ToDoubleFunction<Function<VolumeView, Long>> rate = counter -> rate(
-                before.volume().map(counter).orElse(0L),
-                now.volume().map(counter).orElse(0L),
-                seconds);
+    static TopRow between(TargetRow target, Counters before, Counters now, double seconds) {
+        VolumeView from = before.volume();
+        VolumeView to = now.volume();
         return new TopRow(
-                now.proxyName(),
-                now.health().targetId(),
-                now.health().effectiveWeight(),
-                now.health().reason(),
-                now.volume().map(VolumeView::active).orElse(0L),
+                target.proxyName(),
+                target.health().targetId(),
+                target.health().effectiveWeight(),
+                target.health().reason(),
+                to.active(),
                 rate(before.opened(), now.opened(), seconds),
                 rate(before.failed(), now.failed(), seconds),
-                rate.applyAsDouble(VolumeView::packetsToTarget) + rate.applyAsDouble(VolumeView::packetsToClient),
-                rate.applyAsDouble(VolumeView::bytesToTarget),
-                rate.applyAsDouble(VolumeView::bytesToClient));
+                rate(from.packetsToTarget(), to.packetsToTarget(), seconds)
+                        + rate(from.packetsToClient(), to.packetsToClient(), seconds),
+                rate(from.bytesToTarget(), to.bytesToTarget(), seconds),
+                rate(from.bytesToClient(), to.bytesToClient(), seconds));
     }
 
     /** The per-second rate of a counter. If the counter has decreased, assumes that it restarted from 0. */

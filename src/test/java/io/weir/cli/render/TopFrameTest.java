@@ -2,13 +2,16 @@ package io.weir.cli.render;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.TrafficRoutes.FailureView;
+import io.weir.admin.routes.TrafficRoutes.TargetTrafficView;
 import io.weir.cli.CliJson;
 import io.weir.cli.ViewReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,12 +23,22 @@ class TopFrameTest {
              "volume":{"active":%d,"packets-to-target":%d,"bytes-to-target":%d,"packets-to-client":0,"bytes-to-client":0}}
             """;
 
-    private static TopFrame.Sample sample(long seconds, String... rows) throws IOException {
+    /** Each row serves as an element of both the health response and the traffic response. */
+    private record Sample(long seconds, JsonNode rows, List<FailureView> failures) {
+        TrafficCounters traffic() {
+            return new TrafficCounters(
+                    seconds * 1_000_000_000,
+                    new TrafficCounters.Response(ViewReader.list(rows, TargetTrafficView.class), failures));
+        }
+    }
+
+    private static Sample sample(long seconds, String... rows) throws IOException {
         String json = "[" + String.join(",", rows) + "]";
-        return new TopFrame.Sample(
-                seconds * 1_000_000_000,
-                ViewReader.list(CliJson.read(json.getBytes(StandardCharsets.UTF_8)), TargetRow.class),
-                Map.of());
+        return new Sample(seconds, CliJson.read(json.getBytes(StandardCharsets.UTF_8)), List.of());
+    }
+
+    private static TopFrame frame(Sample before, Sample now) {
+        return TopFrame.between(ViewReader.list(now.rows(), TargetRow.class), before.traffic(), now.traffic());
     }
 
     private static String row(String proxy, String target, int opened, int active, int packets, int bytes) {
@@ -33,7 +46,7 @@ class TopFrameTest {
     }
 
     private static TopFrame three() throws IOException {
-        return TopFrame.between(
+        return frame(
                 sample(10, row("a", "t1", 0, 1, 0, 0), row("a", "t2", 0, 2, 0, 0), row("b", "t3", 0, 3, 0, 0)),
                 sample(
                         12,
@@ -72,7 +85,7 @@ class TopFrameTest {
 
     @Test
     void json_output_keeps_the_field_names_of_released_versions() throws IOException {
-        TopFrame frame = TopFrame.between(failing(10, 4, 1), failing(12, 18, 7));
+        TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(CliJson.line(frame)).isEqualTo("""
                 {"targets":[{"proxy-name":"a","target-id":"t1","effective-weight":50,"reason":"as configured","active":1,\
                 "opened-per-sec":0.0,"failed-per-sec":7.0,"packets-per-sec":0.0,"bytes-to-target-per-sec":0.0,\
@@ -82,22 +95,25 @@ class TopFrameTest {
     @Test
     void failed_connections_are_shown_under_their_target_or_under_their_proxy_if_no_target_was_chosen()
             throws IOException {
-        TopFrame frame = TopFrame.between(failing(10, 4, 1), failing(12, 18, 7));
+        TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))
                 .anyMatch(line -> line.matches("a +t1 +50 +0 +7 +1 .*"))
                 .anyMatch(line -> line.contains("3/s of b fail without a target"));
     }
 
-    private static TopFrame.Sample failing(long seconds, int atTarget, int unserved) throws IOException {
-        TopFrame.Sample sample =
-                sample(seconds, row("a", "t1", 0, 1, 0, 0).replaceFirst("\\{", "{\"failed\":" + atTarget + ","));
-        return new TopFrame.Sample(sample.nanos(), sample.targets(), Map.of("b", (long) unserved));
+    private static Sample failing(long seconds, int atTarget, int unserved) throws IOException {
+        return new Sample(
+                seconds,
+                sample(seconds, row("a", "t1", 0, 1, 0, 0)).rows(),
+                List.of(
+                        new FailureView("a", Optional.of("t1"), "refused", atTarget - 1, ""),
+                        new FailureView("a", Optional.of("t1"), "timeout", 1, ""),
+                        new FailureView("b", Optional.empty(), "no_target", unserved, "")));
     }
 
     @Test
     void a_counter_reset_does_not_give_a_negative_rate() throws IOException {
-        TopFrame frame =
-                TopFrame.between(sample(1, row("a", "t", 100, 0, 50, 50)), sample(2, row("a", "t", 3, 0, 5, 7)));
+        TopFrame frame = frame(sample(1, row("a", "t", 100, 0, 50, 50)), sample(2, row("a", "t", 3, 0, 5, 7)));
         assertThat(frame.targets().getFirst().openedPerSec()).isEqualTo(3);
         assertThat(frame.targets().getFirst().bytesToTargetPerSec()).isEqualTo(7);
     }
@@ -105,7 +121,7 @@ class TopFrameTest {
     @Test
     void a_shared_target_has_one_row_per_proxy() throws IOException {
         String[] rows = {row("a", "t", 0, 4, 0, 0), row("a", "t", 0, 4, 0, 0), row("b", "t", 0, 3, 0, 0)};
-        TopFrame frame = TopFrame.between(sample(1, rows), sample(2, rows));
+        TopFrame frame = frame(sample(1, rows), sample(2, rows));
         assertThat(frame.targets()).hasSize(2);
         assertThat(frame.lines("", TopRow.Order.NEW, false, 80, 24).get(1)).contains(" 7 active");
     }
@@ -116,7 +132,7 @@ class TopFrameTest {
         for (int i = 0; i < rows.length; i++) {
             rows[i] = row("a-proxy-with-a-long-name", "[2001:db8::" + (100 + i) + "]:8080", i, i, i, i);
         }
-        TopFrame frame = TopFrame.between(sample(1, rows), sample(2, rows));
+        TopFrame frame = frame(sample(1, rows), sample(2, rows));
         List<String> lines = frame.lines("h".repeat(200), TopRow.Order.NEW, false, 40, 10);
         assertThat(lines).hasSize(10).allMatch(line -> line.length() <= 40);
         assertThat(lines.getLast()).isEqualTo("and 95 more");

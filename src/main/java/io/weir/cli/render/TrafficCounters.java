@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.render;
+
+import com.fasterxml.jackson.core.JsonParser;
+import io.weir.admin.routes.TrafficRoutes.FailureView;
+import io.weir.admin.routes.TrafficRoutes.TargetTrafficView;
+import io.weir.admin.routes.TrafficRoutes.VolumeView;
+import io.weir.cli.ViewReader;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The response of {@code GET traffic}, indexed by proxy and target. */
+public final class TrafficCounters {
+
+    /** The part of the response that commands print. */
+    record Response(List<TargetTrafficView> targets, List<FailureView> failures) {}
+
+    /**
+     * @param opened the number of connections since the counters started
+     * @param failed the number of failed connections
+     */
+    record Counters(long opened, VolumeView volume, long failed) {
+        static final Counters ZERO = new Counters(0, new VolumeView(0, 0, 0, 0, 0, 0), 0);
+    }
+
+    private final long nanos;
+    private final List<FailureView> failures;
+    private final Map<TargetRow.Key, Counters> targets;
+
+    /** @param nanos when the counters were read, by {@link System#nanoTime} */
+    TrafficCounters(long nanos, Response response) {
+        this.nanos = nanos;
+        this.failures = response.failures();
+        this.targets = HashMap.newHashMap(response.targets().size());
+        for (TargetTrafficView row : response.targets()) {
+            targets.put(
+                    new TargetRow.Key(row.proxyName(), row.targetId()), new Counters(row.opened(), row.volume(), 0));
+        }
+        for (FailureView row : failures) {
+            targets.computeIfPresent(
+                    new TargetRow.Key(row.proxyName(), row.targetId().orElse("")),
+                    (_, sum) -> new Counters(sum.opened(), sum.volume(), sum.failed() + row.connections()));
+        }
+    }
+
+    public static TrafficCounters parse(JsonParser parser) throws IOException {
+        return new TrafficCounters(System.nanoTime(), ViewReader.parse(parser, Response.class));
+    }
+
+    long nanos() {
+        return nanos;
+    }
+
+    /** Nodes of earlier versions send no failures. */
+    List<FailureView> failures() {
+        return failures;
+    }
+
+    /** Empty if the target has no counters, for example because its host name is unresolved. */
+    Optional<Counters> of(TargetRow.Key target) {
+        return Optional.ofNullable(targets.get(target));
+    }
+
+    /** For each proxy, the number of connections that failed before a target was chosen. */
+    Map<String, Long> failedWithoutTarget() {
+        return failures.stream()
+                .filter(row -> row.targetId().isEmpty())
+                .collect(Collectors.toMap(FailureView::proxyName, FailureView::connections, Long::sum));
+    }
+}
