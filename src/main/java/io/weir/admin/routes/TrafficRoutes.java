@@ -1,6 +1,8 @@
 package io.weir.admin.routes;
 
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.views.RowSerializer;
 import io.weir.api.Stats;
 import io.weir.api.Stats.TargetTraffic;
 import io.weir.engine.Snapshot;
@@ -39,20 +41,48 @@ public final class TrafficRoutes {
      * @param active open connections
      * @param open the same as {@code active}; both fields are part of the released API
      */
+    @JsonSerialize(using = VolumeView.Serializer.class)
     public record VolumeView(
             long active,
             long open,
             long packetsToTarget,
             long bytesToTarget,
             long packetsToClient,
-            long bytesToClient) {}
+            long bytesToClient) {
+
+        static final class Serializer extends RowSerializer<VolumeView> {
+            Serializer() {
+                super(VolumeView.class);
+            }
+
+            @Override
+            protected Object[] components(VolumeView row) {
+                return new Object[] {
+                    row.active, row.open, row.packetsToTarget, row.bytesToTarget, row.packetsToClient, row.bytesToClient
+                };
+            }
+        }
+    }
 
     /**
      * @param targetId the target's address and port
      * @param opened connections opened through this proxy
      * @param volume open connections and traffic through this proxy
      */
-    public record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
+    @JsonSerialize(using = TargetTrafficView.Serializer.class)
+    public record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {
+
+        static final class Serializer extends RowSerializer<TargetTrafficView> {
+            Serializer() {
+                super(TargetTrafficView.class);
+            }
+
+            @Override
+            protected Object[] components(TargetTrafficView row) {
+                return new Object[] {row.proxyName, row.targetId, row.opened, row.volume};
+            }
+        }
+    }
 
     /**
      * A proxy's totals. Each target counts once, even if several routes use it. A removed target counts until its last

@@ -1,5 +1,6 @@
 package io.weir.admin.views;
 
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.weir.admin.ManagedNode;
 import io.weir.api.CircuitReport;
 import io.weir.api.DrainReport;
@@ -68,6 +69,7 @@ public final class TargetViews {
      * @param downtimeMs the total time that the target has been down since the node started
      * @param lastChangeMs the time since {@code down} last changed; null if the target has never been down
      */
+    @JsonSerialize(using = TargetHealthView.Serializer.class)
     public record TargetHealthView(
             String targetId,
             String destination,
@@ -93,7 +95,45 @@ public final class TargetViews {
             Optional<Double> checkDurationMs,
             boolean down,
             long downtimeMs,
-            Optional<Long> lastChangeMs) {}
+            Optional<Long> lastChangeMs) {
+
+        static final class Serializer extends RowSerializer<TargetHealthView> {
+            Serializer() {
+                super(TargetHealthView.class);
+            }
+
+            @Override
+            protected Object[] components(TargetHealthView row) {
+                return new Object[] {
+                    row.targetId,
+                    row.destination,
+                    row.name,
+                    row.source,
+                    row.sniHostname,
+                    row.status,
+                    row.forced,
+                    row.lastError,
+                    row.sinceMs,
+                    row.checkedHere,
+                    row.checkedBy,
+                    row.checkedByNames,
+                    row.originalWeight,
+                    row.effectiveWeight,
+                    row.reason,
+                    row.reasonKind,
+                    row.cause,
+                    row.backup,
+                    row.openConnections,
+                    row.maxConnections,
+                    row.discovered,
+                    row.checkDurationMs,
+                    row.down,
+                    row.downtimeMs,
+                    row.lastChangeMs
+                };
+            }
+        }
+    }
 
     enum ReasonKind {
         CONFIGURED,
@@ -145,6 +185,7 @@ public final class TargetViews {
      * @param sinceMs the time since the circuit opened; null while it is closed
      * @param held whether the operator opened the circuit, which then stays open until the operator closes it
      */
+    @JsonSerialize(using = CircuitView.Serializer.class)
     public record CircuitView(
             String targetId,
             String proxyName,
@@ -152,7 +193,21 @@ public final class TargetViews {
             double errorRate,
             String why,
             Optional<Long> sinceMs,
-            boolean held) {}
+            boolean held) {
+
+        static final class Serializer extends RowSerializer<CircuitView> {
+            Serializer() {
+                super(CircuitView.class);
+            }
+
+            @Override
+            protected Object[] components(CircuitView row) {
+                return new Object[] {
+                    row.targetId, row.proxyName, row.state, row.errorRate, row.why, row.sinceMs, row.held
+                };
+            }
+        }
+    }
 
     /** @param health the health of all targets of the node, not only those of this proxy */
     public static HealthView health(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.views;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.admin.routes.TrafficRoutes.TargetTrafficView;
+import io.weir.admin.routes.TrafficRoutes.VolumeView;
+import io.weir.admin.views.TargetViews.CircuitView;
+import io.weir.admin.views.TargetViews.TargetHealthView;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RowSerializerTest {
+
+    private final Random random = new Random(1);
+
+    @ParameterizedTest
+    @ValueSource(classes = {TargetHealthView.class, CircuitView.class, TargetTrafficView.class, VolumeView.class})
+    void a_row_has_the_same_json_as_with_the_default_serializer(Class<?> view) throws Exception {
+        ObjectMapper reflective = ViewJson.mapper(new JsonFactory())
+                .disable(MapperFeature.USE_ANNOTATIONS)
+                .build();
+        for (int i = 0; i < 50; i++) {
+            Object row = any(view);
+            assertThat(ApiJson.bytes(row)).asString().isEqualTo(reflective.writeValueAsString(row));
+        }
+    }
+
+    private Object any(Type type) throws ReflectiveOperationException {
+        if (type instanceof ParameterizedType generic) {
+            Optional<Object> element =
+                    Optional.of(any(generic.getActualTypeArguments()[0])).filter(_ -> random.nextBoolean());
+            return generic.getRawType() == List.class ? element.stream().toList() : element;
+        }
+        Class<?> plain = (Class<?>) type;
+        if (plain.isRecord()) {
+            RecordComponent[] components = plain.getRecordComponents();
+            Object[] values = new Object[components.length];
+            for (int i = 0; i < values.length; i++) {
+                values[i] = any(components[i].getGenericType());
+            }
+            return plain.getConstructor(Arrays.stream(components)
+                            .map(RecordComponent::getType)
+                            .toArray(Class<?>[]::new))
+                    .newInstance(values);
+        }
+        return switch (plain.getSimpleName()) {
+            case "String" -> "a\"" + random.nextInt();
+            case "boolean", "Boolean" -> random.nextBoolean();
+            case "int", "Integer" -> random.nextInt();
+            case "long", "Long" -> random.nextLong();
+            case "double", "Double" -> random.nextDouble();
+            default -> plain.getEnumConstants()[random.nextInt(plain.getEnumConstants().length)];
+        };
+    }
+}
