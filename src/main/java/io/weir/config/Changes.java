@@ -113,7 +113,11 @@ public final class Changes {
                 && areMaps(later)) {
             Map<String, Object> old = named(earlier);
             Map<String, Object> current = named(later);
-            both(old, current).forEach(name -> compare(path + "[" + name + "]", old.get(name), current.get(name)));
+            for (String name : both(old, current)) {
+                if (!Objects.equals(old.get(name), current.get(name))) {
+                    compare(path + "[" + name + "]", old.get(name), current.get(name));
+                }
+            }
         } else {
             boolean needsRestart =
                     isInEffect(path) && RESTARTS.getOrDefault(path, Restart.NO).isNeeded(before, after);

@@ -78,9 +78,9 @@ public final class ConfigText {
         while (items.hasNext() && text.length() <= end) {
             Object item = items.next();
             if (item instanceof Map.Entry<?, ?> entry) {
-                String key = ":" + entry.getKey() + " ";
-                text.append(key);
-                printer.accept(entry.getValue(), 1 + key.length());
+                int start = text.length();
+                text.append(':').append(entry.getKey()).append(' ');
+                printer.accept(entry.getValue(), 1 + text.length() - start);
             } else {
                 printer.accept(item, 1);
             }

@@ -151,7 +151,14 @@ public final class EdnReader {
             case Long value -> new Edn.Whole(value, line);
             case Double value -> new Edn.Fraction(value, line);
             case Boolean value -> new Edn.Flag(value, line);
-            case Keyword keyword -> new Edn.Word(names.computeIfAbsent(keyword, _ -> nameOf(keyword, line)), line);
+            case Keyword keyword -> {
+                String name = names.get(keyword);
+                if (name == null) {
+                    name = nameOf(keyword, line);
+                    names.put(keyword, name);
+                }
+                yield new Edn.Word(name, line);
+            }
             case Tag _ when text.beginsLine() -> throw new SyntaxException(line, "a comment begins with ;");
             case Tag tag -> {
                 value("the tag " + Excerpt.of(tag.toString()), line, depth);

@@ -44,7 +44,10 @@ public record Key<R, T>(
     }
 
     void write(R record, Map<String, Object> tree) {
-        value.apply(record).ifPresent(found -> tree.put(name, kind.write(found)));
+        Optional<T> found = value.apply(record);
+        if (found.isPresent()) {
+            tree.put(name, kind.write(found.get()));
+        }
     }
 
     /** Adapts this key to an enclosing record. {@code part} extracts the nested record from the enclosing record. */

@@ -103,13 +103,18 @@ public final class Keys<R> {
             }
         }
 
+        /** Only declarations use the result. Parsing skips the lambda, which is slow to create without C2. */
+        private <T> Function<R, Optional<T>> always(Function<R, T> value) {
+            return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
+        }
+
         /** Reads a key with a default. An invalid value is reported, and parsing continues with the default. */
         public <T> T optional(Kind<T> kind, Function<R, T> value) {
             return optional(kind, value.apply(defaults.orElseThrow()), value);
         }
 
         public <T> T optional(Kind<T> kind, T fallback, Function<R, T> value) {
-            declare(kind, Optional.of(fallback), "", value.andThen(Optional::of));
+            declare(kind, Optional.of(fallback), "", always(value));
             return section.maybe(name, kind).orElse(fallback);
         }
 
@@ -124,12 +129,12 @@ public final class Keys<R> {
          * and do not inherit one". The configuration writer therefore keeps the nil.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
-            declare(Kind.orNil(kind), Optional.empty(), otherwise, value.andThen(Optional::of));
+            declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));
             return section.inherited(name, kind, value.apply(defaults.orElseThrow()));
         }
 
         public <T> Optional<T> required(Kind<T> kind, String allowed, Function<R, T> value) {
-            declare(kind, Optional.empty(), "", value.andThen(Optional::of));
+            declare(kind, Optional.empty(), "", always(value));
             return section.required(name, kind, allowed);
         }
     }

@@ -29,7 +29,9 @@ public final class Section {
             return value.refuseFor(allowed);
         }
         Section section = new Section(value);
-        table.entries().forEach(section::add);
+        for (Edn.Entry entry : table.entries()) {
+            section.add(entry);
+        }
         return Optional.of(section);
     }
 
@@ -95,16 +97,17 @@ public final class Section {
 
     /** Reports an "unknown key" error for each key that the parser did not ask for. Later calls do nothing. */
     public void close() {
-
-        entries.forEach((key, value) -> {
+        for (Map.Entry<String, Value> entry : entries.entrySet()) {
+            String key = entry.getKey();
             if (!isClosed && !known.contains(key)) {
+                Value value = entry.getValue();
                 String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, known);
                 String message = "unknown key :" + Excerpt.of(key) + "; the nearest known key is :" + nearest;
                 value.findings()
                         .add(new ConfigFinding(
                                 value.path(), value.edn().line(), message, ConfigFinding.Type.UNKNOWN_KEY));
             }
-        });
+        }
         isClosed = true;
     }
 }

@@ -75,7 +75,9 @@ public record Structure<R>(
     @Override
     public Map<String, Object> write(R value) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        keys.forEach(key -> key.write(value, tree));
+        for (Key<R, ?> key : keys) {
+            key.write(value, tree);
+        }
         return tree;
     }
 
