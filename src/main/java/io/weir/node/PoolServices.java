@@ -3,6 +3,7 @@ package io.weir.node;
 
 import io.weir.dataplane.KernelDataplane;
 import io.weir.engine.Scheduler;
+import io.weir.engine.Snapshot;
 import io.weir.engine.loop.Engine;
 import io.weir.flow.persistence.PersistenceExchange;
 import io.weir.model.ProxyOption;
@@ -34,6 +35,11 @@ final class PoolServices implements AutoCloseable {
     private long lastRound;
     private long minPauseMs;
 
+    /** Whether a proxy uses the persistence table, in the snapshot with {@link #examinedGeneration}. */
+    private boolean isUsed;
+
+    private long examinedGeneration = -1;
+
     PoolServices(Engine engine, KernelDataplane dataplane, Optional<ClusterService> cluster) {
         this.engine = engine;
         this.dataplane = dataplane;
@@ -51,9 +57,14 @@ final class PoolServices implements AutoCloseable {
     }
 
     private void tick() {
-        boolean isUsed = engine.snapshot().proxies().stream()
-                .anyMatch(status ->
-                        status.proxy().option(ProxyOption.STORED_PERSISTENCE).isPresent());
+        Snapshot snapshot = engine.snapshot();
+        if (snapshot.generation() != examinedGeneration) {
+            examinedGeneration = snapshot.generation();
+            isUsed = snapshot.proxies().stream()
+                    .anyMatch(status -> status.proxy()
+                            .option(ProxyOption.STORED_PERSISTENCE)
+                            .isPresent());
+        }
         long now = engine.now();
         if (now - lastRound < Math.max(minPauseMs, isUsed ? ROUND_MS : IDLE_ROUND_MS)) {
             exchange.flush();

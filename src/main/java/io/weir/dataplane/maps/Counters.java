@@ -162,7 +162,8 @@ public final class Counters implements DataPathCounts {
         return connections().keySet().stream().mapToInt(Place::proxy).max().orElse(0);
     }
 
-    private static TargetCounts counts(BpfMap map, MemorySegment value, int open) {
+    private static TargetCounts counts(BpfMap map, MemorySegment perCpu, int open) {
+        byte[] value = perCpu.toArray(ValueLayout.JAVA_BYTE); // an array is faster to read; see Field
         return new TargetCounts(
                 sum(map, value, TargetCounters.PACKETS, FlowAbi.DIRECTION_FORWARD),
                 sum(map, value, TargetCounters.PACKETS, FlowAbi.DIRECTION_REPLY),
@@ -375,9 +376,13 @@ public final class Counters implements DataPathCounts {
     }
 
     static long sum(BpfMap map, MemorySegment value, Field field, int index) {
+        return sum(map, value.toArray(ValueLayout.JAVA_BYTE), field, index);
+    }
+
+    private static long sum(BpfMap map, byte[] value, Field field, int index) {
         long sum = 0;
-        for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-            sum += field.get(cpuSlice(map, value, cpu), index);
+        for (int start = 0; start < value.length; start += map.cpuStride()) {
+            sum += field.get(value, start, index);
         }
         return sum;
     }

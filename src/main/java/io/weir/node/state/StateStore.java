@@ -54,6 +54,9 @@ public final class StateStore implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Set<ProxyTarget> inheritedDrains = new HashSet<>();
     private volatile boolean isStarted;
+    private Optional<Observed> observed = Optional.empty();
+
+    private record Observed(State source, StoredState stored) {}
 
     /**
      * @param configuration the path of the node's configuration file, if there is one
@@ -169,7 +172,14 @@ public final class StateStore implements AutoCloseable {
         // Write the health file (observations) after the file with the drains (decisions). Just after an upgrade, the
         // old health file can hold the only list of draining targets. In the opposite order, a crash between the two
         // writes would lose that list.
-        observations.write(StoredState.observations(state));
+        observations.write(observationsOf(state));
+    }
+
+    /** Reuses the last result while the state is the same, because this runs every second and copies all targets. */
+    private StoredState observationsOf(State state) {
+        observed = observed.filter(last -> last.source() == state)
+                .or(() -> Optional.of(new Observed(state, StoredState.observations(state))));
+        return observed.orElseThrow().stored();
     }
 
     /** Writes the current state, waiting at most {@link #FLUSH_TIMEOUT}. {@link #trouble} reports failures. */
