@@ -7,8 +7,8 @@
 
 can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) == bpf_fs ]]; }
 
-# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. If no node can run on this
-# host, only "weir check" and "weir import" are recorded.
+# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. Those of the commands alone
+# are also written to target/commands.classes. If no node can run on this host, only "weir check" and "weir import" are recorded.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
     # Restore the default handling of two signals that this shell may ignore. Under nohup it ignores SIGHUP, but a reload needs that signal.
@@ -20,11 +20,14 @@ record_classes() {
     mount_bpffs
     if record_command check -c "$TRAINING/weir.edn" && record_command import "$TRAINING/haproxy.cfg" &&
         { ! can_run_node || record_node; }; then
-        sed '/^#/d; /source:/d; s/ id: [0-9]*$//' "$TRAINING"/*.classes | awk '!seen[$0]++' >"$TARGET/archive.classes" && status=0
+        merge_class_lists "$TRAINING"/*.classes >"$TARGET/archive.classes" && rm -f "$TRAINING"/{run,import,detach}*.classes &&
+            merge_class_lists "$TRAINING"/*.classes >"$TARGET/commands.classes" && status=0
     fi
     rm -r "$TRAINING"
     return "$status"
 }
+
+merge_class_lists() { sed '/^#/d; /source:/d; s/ id: [0-9]*$//' "$@" | awk '!seen[$0]++'; }
 
 # Arguments: a JDK, a class path, a class list, the output file, and more JVM options. The heap size is fixed, so that the archive
 # does not depend on the memory of the build host. The heap is large enough to avoid garbage collections while the classes load. With
@@ -50,7 +53,7 @@ write_training_files() {
 
 # Runs a command and records its classes. If NODE is set, the command runs in that process's network namespace.
 record_command() {
-    ${NODE:+nsenter --target "$NODE" --net} "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/$1.classes" io.weir.Main "$@" \
+    ${NODE:+nsenter --target "$NODE" --net} "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/$1-$#.classes" io.weir.Main "$@" \
         >>"$TARGET/training.log" 2>&1
 }
 
@@ -63,7 +66,8 @@ record_node() {
         exec "$@"' - "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run.classes" io.weir.Main run -c "$TRAINING/weir.edn" \
         >>"$TARGET/training.log" 2>&1 9>&- &
     NODE=$!
-    await_trained_node && record_command status && record_command reload --pin-path "$PINS" || status=1
+    await_trained_node && record_command status && record_command top --interval 0.1 && record_command reload &&
+        record_command reload --pin-path "$PINS" || status=1
     kill -TERM "$NODE" 2>/dev/null || true
     wait "$NODE" || true
     NODE=

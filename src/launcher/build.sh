@@ -5,6 +5,7 @@
 #   target/weir.jar               the program. Its libraries are in target/lib/, and target/classpath.runtime gives their order
 #   target/java.options           the JVM options, one per line
 #   target/weir.jsa               the class archive for a fast start, see archive.sh
+#   target/commands.jsa           a smaller class archive for the commands that only call a node
 
 # shellcheck source=src/launcher/bpf.sh
 . "$(dirname "${BASH_SOURCE[0]}")/bpf.sh"
@@ -113,14 +114,17 @@ make_jar() {
     printf '%s\n' "${JVM_OPTIONS[@]}" -cp "$(runtime_class_path)" >"$TARGET/java.options"
 }
 
-# Creates the class archive. A failure is only a warning, because the node also starts without an archive, but more slowly.
+# Creates the class archives. A failure is only a warning, because the node also starts without an archive, but more slowly.
 train() {
-    rm -f "$TARGET"/weir{.jsa,.aot,-verbs.aot} # the .aot files are from earlier launchers
+    rm -f "$TARGET"/{weir.jsa,commands.jsa,weir.aot,weir-verbs.aot} # the .aot files are from earlier launchers
     if ! record_classes "$JAVA_HOME" "$(runtime_class_path)"; then
         say "the node will start slower, because the training run for its class archive failed: see $TARGET/training.log"
-    elif dump_archive "$JAVA_HOME" "$(runtime_class_path)" "$TARGET/archive.classes" "$TARGET/weir.jsa.new" -XX:+AOTClassLinking; then
-        mv -f "$TARGET"/weir.jsa{.new,}
-    else
+    elif ! { link_archive archive.classes weir.jsa && link_archive commands.classes commands.jsa; }; then
         say "the node will start slower, because Java could not archive its classes: see $TARGET/archive.log"
     fi
+}
+
+# Arguments: a class list and the archive to create, both in target/. The JVM loads all classes of such an archive at its start.
+link_archive() {
+    dump_archive "$JAVA_HOME" "$(runtime_class_path)" "$TARGET/$1" "$TARGET/$2.new" -XX:+AOTClassLinking && mv -f "$TARGET/$2"{.new,}
 }
