@@ -7,8 +7,9 @@
 
 can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) == bpf_fs ]]; }
 
-# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. Those of the commands alone
-# are also written to target/commands.classes. If no node can run on this host, only "weir check" and "weir import" are recorded.
+# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. Their subsets for a node and
+# for the other commands go to node.classes and commands.classes. If no node can run on this host, only "weir check" and "weir import" are
+# recorded.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
     # Restore the default handling of two signals that this shell may ignore. Under nohup it ignores SIGHUP, but a reload needs that signal.
@@ -16,12 +17,14 @@ record_classes() {
     local TRAINED=(env --default-signal=HUP --default-signal=INT "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
     TRAINING=$(mktemp -d) || return 1 # holds a keyring, so it must be outside the source tree, which another user may own
     : >"$TARGET/training.log"
+    : >"$TRAINING/run.classes"
     write_training_files
     mount_bpffs
     if record_command check -c "$TRAINING/weir.edn" && record_command import "$TRAINING/haproxy.cfg" &&
         { ! can_run_node || record_node; }; then
-        merge_class_lists "$TRAINING"/*.classes >"$TARGET/archive.classes" && rm -f "$TRAINING"/{run,import,detach}*.classes &&
-            merge_class_lists "$TRAINING"/*.classes >"$TARGET/commands.classes" && status=0
+        merge_class_lists "$TRAINING"/*.classes >"$TARGET/archive.classes" &&
+            merge_class_lists "$TRAINING"/*-command.classes >"$TARGET/commands.classes" &&
+            merge_class_lists "$TRAINING"/{check*,run}.classes >"$TARGET/node.classes" && status=0
     fi
     rm -r "$TRAINING"
     return "$status"
@@ -53,7 +56,7 @@ write_training_files() {
 
 # Runs a command and records its classes. If NODE is set, the command runs in that process's network namespace.
 record_command() {
-    ${NODE:+nsenter --target "$NODE" --net} "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/$1-$#.classes" io.weir.Main "$@" \
+    ${NODE:+nsenter --target "$NODE" --net} "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/$1-$#-command.classes" io.weir.Main "$@" \
         >>"$TARGET/training.log" 2>&1
 }
 

@@ -4,8 +4,8 @@
 #
 #   target/weir.jar               the program. Its libraries are in target/lib/, and target/classpath.runtime gives their order
 #   target/java.options           the JVM options, one per line
-#   target/weir.jsa               the class archive for a fast start, see archive.sh
-#   target/commands.jsa           a smaller class archive for the commands that only call a node
+#   target/weir.jsa               the class archive for a fast start of a node, see archive.sh
+#   target/commands.jsa           the class archive for all other commands
 
 # shellcheck source=src/launcher/bpf.sh
 . "$(dirname "${BASH_SOURCE[0]}")/bpf.sh"
@@ -119,7 +119,7 @@ train() {
     rm -f "$TARGET"/{weir.jsa,commands.jsa,weir.aot,weir-verbs.aot} # the .aot files are from earlier launchers
     if ! record_classes "$JAVA_HOME" "$(runtime_class_path)"; then
         say "the node will start slower, because the training run for its class archive failed: see $TARGET/training.log"
-    elif ! { link_archive archive.classes weir.jsa && link_archive commands.classes commands.jsa; }; then
+    elif ! { link_archive node.classes weir.jsa && link_archive commands.classes commands.jsa; }; then
         say "the node will start slower, because Java could not archive its classes: see $TARGET/archive.log"
     fi
 }
