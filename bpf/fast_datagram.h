@@ -13,7 +13,7 @@
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
 
-#include "fast_handshake.h"
+#include "fast_syn.h"
 
 /*
  * How often per second a flow record is renewed. Weir keeps one record for each pair of client socket and target, to

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Fast path for established flows, at XDP. It handles a packet if the next hop is cached, and only the flow's timestamp
- * and counters need an update. The result is the same as in the slow path, balance(). This code is faster because each
- * function is inlined for one address family and one direction, which keeps the variables in registers. Packets that
- * may belong to a handshake are left to fast_handshake.h.
+ * The XDP fast path for established flows. It handles a packet if the next hop is cached, and only the flow's timestamp
+ * and counters need an update. The result is the same as in the slow path, balance(). A SYN is left to fast_syn.h. For
+ * the rest of a handshake, this code finds the flow and leaves the packet to fast_handshake.h.
+ *
+ * This code is faster because each function is inlined for one address family and one direction, which keeps the
+ * variables in registers.
  */
 #ifndef WEIR_FAST_PATH_H
 #define WEIR_FAST_PATH_H
 
+#include "fast_lookup.h"
 #include "flow/counts.h"
-#include "hook/xdp.h"
 #include "output/next_hop.h"
 
 /*
@@ -53,114 +55,35 @@ static __always_inline int exit_with(int result)
 	return result;
 }
 
-/* The result of a fast-path lookup: the record of an established flow that has no flags set. */
-struct established {
-	struct flow *flow;
-	__u64 word;
-	__u32 id;
-};
-
-/* Hashes an IPv4 packet's destination address and port to one bit of settings.cross_family_listeners. */
-static __always_inline __u64 cross_family_bit(const struct packet *packet)
-{
-	return 1ULL << (bpf_ntohl(packet->key.destination[0]) + bpf_ntohs(packet->key.destination_port)) % 64;
-}
-
-/* Whether a packet may go from an IPv4 client to an IPv6 target. Such flows are stored in the IPv6 format. */
-static __always_inline bool may_cross_to_ipv6(const struct packet *packet, enum direction direction,
-					      const struct settings *settings)
-{
-	return packet->family == FAMILY_V4 && direction == DIRECTION_FORWARD &&
-	       unlikely(settings->cross_family_listeners) &&
-	       settings->cross_family_listeners & cross_family_bit(packet);
-}
-
-static __always_inline bool find_established(struct established *found, const struct packet *packet,
-					     enum direction direction, const struct settings *settings)
-{
-	struct established_key key;
-	struct flow_entry entry;
-	const struct flow *wanted = &entry.flow;
-	const struct flow_addresses *addresses;
-	const bool forward = direction == DIRECTION_FORWARD;
-
-	mode_plain_key(&entry, packet->family, &packet->key, direction, settings);
-	key.word = word_with(wanted->client | (__u64)wanted->client_port << 32, FLOW_ESTABLISHED, 0);
-	key.end =
-		(forward ? wanted->vip | (__u64)wanted->vip_port << 32 : wanted->address | (__u64)wanted->port << 32) |
-		(__u64)wanted->protocol << 48 | (__u64)wanted->family << 56;
-	found->word = key.word;
-	if (unlikely(may_cross_to_ipv6(packet, direction, settings)))
-		found->flow = flow_find_established(&entry.home, &key, direction, FAMILY_V4, FAMILY_V6, &found->id);
-	else
-		found->flow =
-			flow_find_established(&entry.home, &key, direction, packet->family, packet->family, &found->id);
-	if (!found->flow || packet->family == FAMILY_V4)
-		return found->flow;
-	/* For IPv6, the flow record holds each address XOR-folded to 32 bits. Compare the full addresses too. */
-	addresses = (const void *)(found->flow + 1);
-	return same_address(addresses->client, entry.addresses.client) &&
-	       (forward ? same_address(addresses->vip, entry.addresses.vip) :
-			  same_address(addresses->target, entry.addresses.target));
-}
-
-/*
- * Like find_established(), but for a target's reply in full NAT mode. The reply is addressed to the source port that
- * Weir chose for the flow, so the flow is looked up by that port.
- */
-static __always_inline bool find_established_by_port(struct established *found, const struct packet *packet,
-						     const struct settings *settings)
-{
-	const struct port_key key = port_key_of_reply(packet->family, &packet->key);
-	const struct flow_addresses *addresses;
-	struct flow_bucket *bucket;
-	struct flow *flow;
-
-	found->id = port_guess(settings, &key);
-	bucket = bucket_of(found->id);
-	if (unlikely(!bucket))
-		return false;
-	flow = &bucket->flows[packet->family == FAMILY_V6 ? pair_of(found->id) : way_of(found->id)];
-	found->word = flow_word(flow);
-	found->flow = flow = load_after(found->word, flow);
-	if (unlikely(found->word >> 48 != FLOW_ESTABLISHED || !has_ports(flow, &key)))
-		return false;
-	if (packet->family == FAMILY_V4)
-		return has_source(flow, &flow->vip, 1, &packet->key);
-	addresses = (const void *)(flow + 1);
-	return same_address(addresses->target, packet->key.source) && has_source(flow, addresses->vip, 4, &packet->key);
-}
-
 /*
  * Whether the checksum covers only the pseudo header, because the sender has offloaded it (CHECKSUM_PARTIAL). The test
  * is a heuristic: it also matches one in 65,536 complete checksums. A false match is harmless, because the packet then
  * only takes the slower TC path.
  */
-static __always_inline bool has_partial_checksum(hook_context *context, const struct packet *packet)
+static __always_inline bool has_partial_checksum(const struct packet *packet, const void *frame)
 {
-	const __sum16 *check = checksum_of(context, packet);
+	const struct tcphdr *tcp = frame + packet->transport;
+	const struct udphdr *udp = frame + packet->transport;
 
-	return check && checksum_folds_to(checksum_pseudo_sum(&packet->key,
-							      packet->bytes - (packet->transport - packet->network)),
-					  *check);
+	return checksum_folds_to(checksum_pseudo_sum(&packet->key, packet->bytes - ip_header_length(packet->family)),
+				 unlikely(is_udp(packet)) ? udp->check : tcp->check);
 }
 
 /*
- * Returns the cached next hop for a flow's packet. For a reply, the hop is copied to *to_client. Returns NULL if the
- * packet needs the slow path. That happens if no fresh hop is cached. It also happens once a second for a UDP flow, so
- * that the slow path can check that the flow's target is still usable.
+ * Whether a fresh next hop is cached for a flow's packet. For a reply, the hop is copied to *to_client. Once a second,
+ * the result is false for a UDP flow, so that the slow path can check that the flow's target is still usable.
  */
-static __always_inline const struct hop *cached_hop(union hop_words *to_client, const struct established *found,
-						    const struct target_counters *counters, enum direction direction,
-						    const struct settings *settings, __u32 now)
+static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
+					   const struct target_counters *counters, enum direction direction,
+					   const struct settings *settings, __u32 now)
 {
 	const struct flow *flow = found->flow;
 
 	if (direction == DIRECTION_REPLY)
-		return client_hop_read(to_client, flow, found->word, settings, now) ? &to_client->hop : NULL;
+		return client_hop_read(to_client, flow, found->word, settings, now);
 	if (flow->protocol == IPPROTO_UDP && now - flow->target_checked >= settings->hz)
-		return NULL;
-	return target_hop_is_fresh(counters, settings, now) ? &counters->hop : NULL;
+		return false;
+	return target_hop_is_fresh(counters, settings, now);
 }
 
 /*
@@ -179,41 +102,21 @@ static __always_inline int count_and_send(bool is_ready, const struct packet *pa
 	return xdp_send(packet, hop);
 }
 
-/*
- * Does the work of rewrite_packet() with a single bounds check. The packet must come from parse_plain_family(), so that
- * all offsets are compile-time constants.
- */
-static __always_inline bool rewrite_plain_packet(hook_context *context, const struct packet *packet,
+/* Does the work of rewrite_packet() without bounds checks, for a frame from parse_plain_family(). */
+static __always_inline void rewrite_plain_packet(hook_context *context, const struct packet *packet, void *frame,
 						 const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)
 {
-	const __u32 transport = ETH_HLEN + ip_header_length(packet->family);
-	void *frame = packet_at(context, 0, transport + sizeof(struct tcphdr));
+	const __u32 delta = rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + mode_delta;
+	struct tcphdr *tcp = frame + packet->transport;
+	struct udphdr *udp = frame + packet->transport;
 
-	if (!frame)
-		return false;
-	macs_write(frame, hop);
+	if (unlikely(is_udp(packet)))
+		checksum_write(&udp->check, packet, delta);
+	else
+		checksum_write(&tcp->check, packet, delta);
+	ports_write(udp, &rewrite->source, &rewrite->destination);
 	addresses_write(context, frame + ETH_HLEN, packet->family, &rewrite->source, &rewrite->destination, true);
-	ports_write(frame + transport, &rewrite->source, &rewrite->destination);
-	checksum_write(frame + transport + checksum_offset(packet->key.protocol), packet,
-		       rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + mode_delta);
-	return true;
-}
-
-/* Selects the handshake function for a packet that has SYN, FIN or RST set, or that has no established flow. */
-static __always_inline enum fast_result classify_handshake(const struct packet *packet, enum direction direction)
-{
-	const bool forward = direction == DIRECTION_FORWARD;
-
-	switch (packet->tcp_flags & (TCP_SYN_FIN_RST | TCP_ACK)) {
-	case TCP_SYN:
-		return forward ? FAST_SYN : SLOW_PATH;
-	case TCP_SYN | TCP_ACK:
-		return forward ? SLOW_PATH : FAST_SYN_ACK;
-	case TCP_ACK:
-		return forward ? FAST_ACK : SLOW_PATH;
-	default:
-		return SLOW_PATH;
-	}
+	macs_write(frame, hop);
 }
 
 /* Whether XDP can send the packet to this next hop, taking any translation between IPv4 and IPv6 into account. */
@@ -228,9 +131,9 @@ static __always_inline bool can_send_at_xdp(hook_context *context, const struct 
 	return !must_defer_to_tc(packet, &adapted);
 }
 
-/* Forwards a packet of an established flow. "mode" is a compile-time constant, so each mode gets its own code. */
-static __always_inline int forward_found(hook_context *context, const struct packet *packet,
-					 const struct established *found, enum direction direction, enum flow_mode mode,
+/* Forwards a packet of a flow that was found. "mode" is a compile-time constant, so each mode gets its own code. */
+static __always_inline int forward_found(hook_context *context, struct packet *packet, void *frame,
+					 const struct found_flow *found, enum direction direction, enum flow_mode mode,
 					 const struct settings *settings)
 {
 	struct target_counters *counters = counters_of(found->flow->target);
@@ -239,10 +142,16 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 	struct rewrite rewrite;
 	const struct hop *hop;
 
-	hop = counters ? cached_hop(&to_client, found, counters, direction, settings, now) : NULL;
-	if (unlikely(!hop || !can_send_at_xdp(context, packet, hop, mode)))
+	if (unlikely(!counters || !has_cached_hop(&to_client, found, counters, direction, settings, now)))
 		return exit_with(SLOW_PATH);
+	hop = direction == DIRECTION_REPLY ? &to_client.hop : &counters->hop;
+	reread(packet, frame);
+	if (unlikely(!can_send_at_xdp(context, packet, hop, mode)))
+		return exit_with(SLOW_PATH);
+	if (unlikely((__s32)(now - found->flow->seen) >= (__s32)settings->hz))
+		found->flow->seen = now;
 
+	reread(packet, frame);
 	mode_rewrite_fast(&rewrite, found->flow, packet, direction, mode);
 	if (unlikely(!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite))))
 		return exit_with(SLOW_PATH);
@@ -250,73 +159,135 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 					 !mode_translate_fast(context, packet, &rewrite, &mode_delta))
 		return exit_with(SLOW_PATH);
 
-	if ((__s32)(now - found->flow->seen) >= (__s32)settings->hz)
-		found->flow->seen = now;
-	if (settings->flags & SETTINGS_TOTALS)
-		totals_count(found->id, found->flow, direction, packet->bytes);
+	if (!mode_keeps_addresses(mode) && !(mode & MODE_CROSS_FAMILY)) {
+		rewrite_plain_packet(context, packet, frame, &rewrite, hop, mode_delta);
+		reread(packet, frame);
+	}
+	if (unlikely(settings->flags & SETTINGS_TOTALS))
+		totals_count(flow_id(found->bucket, found->way), found->flow, direction, packet->bytes);
 	if (mode_keeps_addresses(mode))
 		return count_and_send(mode_forward_fast(context, packet, &rewrite, hop), packet, found->flow, direction,
 				      hop, counters);
-	if (mode & MODE_CROSS_FAMILY)
-		return count_and_send(rewrite_to_other_family(context, packet, &rewrite, hop, mode_delta), packet,
-				      found->flow, direction, hop, counters);
-	return count_and_send(rewrite_plain_packet(context, packet, &rewrite, hop, mode_delta), packet, found->flow,
-			      direction, hop, counters);
+	return count_and_send(!(mode & MODE_CROSS_FAMILY) ||
+				      rewrite_to_other_family(context, packet, &rewrite, hop, mode_delta),
+			      packet, found->flow, direction, hop, counters);
 }
 
-static __always_inline int forward_full_nat(hook_context *context, const struct packet *packet,
-					    const struct established *found, enum direction direction,
+static __always_inline int forward_full_nat(hook_context *context, struct packet *packet, void *frame,
+					    const struct found_flow *found, enum direction direction,
 					    const struct settings *settings)
 {
 	if (likely(!(found->flow->mode & MODE_CROSS_FAMILY)))
-		return forward_found(context, packet, found, direction, MODE_FULL_NAT, settings);
+		return forward_found(context, packet, frame, found, direction, MODE_FULL_NAT, settings);
+	reread(packet, frame);
 	if (packet->family == FAMILY_V4 && direction == DIRECTION_FORWARD &&
 	    unlikely(!(settings->cross_family_listeners & cross_family_bit(packet))))
 		((struct settings *)settings)->cross_family_listeners |= cross_family_bit(packet);
-	return forward_found(context, packet, found, direction, MODE_FULL_NAT | MODE_CROSS_FAMILY, settings);
+	return forward_found(context, packet, frame, found, direction, MODE_FULL_NAT | MODE_CROSS_FAMILY, settings);
 }
 
-static __always_inline int forward_established(hook_context *context, const struct packet *packet,
-					       enum direction direction, bool may_be_partial, __u32 skip,
-					       const struct settings *settings)
+/* Whether a record belongs to an established flow that has no flags set. "word" is the record's first 8 bytes. */
+static __always_inline bool is_plainly_established(__u64 word)
 {
-	struct established found;
+	__u64 state_and_flags = word >> 48;
 
-	if (may_be_partial && unlikely(has_partial_checksum(context, packet)))
-		return exit_with(XDP_PASS);
-	if (direction == DIRECTION_FORWARD && unlikely(settings->datagram_ports) && is_udp(packet) &&
-	    !(skip & SKIP_DATAGRAM) && settings->datagram_ports & datagram_port_bit(packet->key.destination_port))
-		return exit_with(packet->family == FAMILY_V4 ? FAST_DATAGRAM_V4 : FAST_DATAGRAM_V6);
-	if (unlikely(packet->tcp_flags & TCP_SYN_FIN_RST))
-		return classify_handshake(packet, direction);
-	if (direction == DIRECTION_REPLY && may_be_for_source(settings, &packet->key) &&
-	    likely(find_established_by_port(&found, packet, settings)))
-		return forward_full_nat(context, packet, &found, direction, settings);
-	if (unlikely(!find_established(&found, packet, direction, settings)))
-		return classify_handshake(packet, direction);
-	if (direction == DIRECTION_FORWARD && mode_translates_source(found.flow))
-		return forward_full_nat(context, packet, &found, direction, settings);
-	if (direction == DIRECTION_FORWARD && mode_keeps_addresses(found.flow->mode))
-		return forward_found(context, packet, &found, direction, MODE_DSR, settings);
-	return forward_found(context, packet, &found, direction, MODE_NAT, settings);
+	barrier_var(state_and_flags); /* the compiler would replace the shift with two 64-bit constants */
+	return likely(state_and_flags == FLOW_ESTABLISHED);
 }
 
 /*
- * Runs the fast path, and returns a verdict or an enum fast_result. Returns XDP_PASS at once if XDP cannot handle the
- * packet or the packet is not for Weir. The packet then continues to the TC hook.
+ * Returns "next" if the flow is in its handshake, and otherwise SLOW_PATH. Saves the result of the lookup for the
+ * function that "next" selects.
  */
-static __always_inline int fast_path(hook_context *context, enum family family, bool may_be_partial, __u32 skip,
-				     const struct settings *settings)
+static __always_inline int continue_handshake(const struct found_flow *found, enum fast_result next)
 {
-	struct packet packet = { .interface = context->ingress_ifindex };
+	struct scratch *scratch = is_in(IN_HANDSHAKE, state_of(found->word)) ? scratch_find() : NULL;
 
-	if (unlikely(!parse_plain_family(context, &packet, family)))
+	if (!scratch)
+		return exit_with(SLOW_PATH);
+	scratch->entry.id = flow_id(found->bucket, found->way);
+	scratch->word = found->word;
+	return exit_with(next);
+}
+
+/* Forwards a client's packet. */
+static __always_inline int forward_request(hook_context *context, struct packet *packet, void *frame, __u32 skip,
+					   const struct settings *settings)
+{
+	struct found_flow found;
+
+	reread(packet, frame);
+	if (likely(packet->key.protocol == IPPROTO_TCP)) {
+		if (unlikely(packet->tcp_flags & TCP_SYN_FIN_RST))
+			return exit_with(is_syn(packet) ? FAST_SYN : SLOW_PATH);
+	} else if (settings->datagram_ports & datagram_port_bit(packet->key.destination_port) &&
+		   !(skip & SKIP_DATAGRAM)) {
+		return exit_with(packet->family == FAMILY_V4 ? FAST_DATAGRAM_V4 : FAST_DATAGRAM_V6);
+	}
+	if (unlikely(!find_by_client(&found, packet, frame, DIRECTION_FORWARD, settings)))
+		return exit_with(SLOW_PATH);
+	if (!is_plainly_established(found.word))
+		return continue_handshake(&found, FAST_ACK);
+	if (mode_translates_source(found.flow))
+		return forward_full_nat(context, packet, frame, &found, DIRECTION_FORWARD, settings);
+	if (mode_keeps_addresses(found.flow->mode))
+		return forward_found(context, packet, frame, &found, DIRECTION_FORWARD, MODE_DSR, settings);
+	return forward_found(context, packet, frame, &found, DIRECTION_FORWARD, MODE_NAT, settings);
+}
+
+/* Forwards a target's packet whose flow was found. "mode" is MODE_NAT or MODE_FULL_NAT, and must be a constant. */
+static __always_inline int forward_found_reply(hook_context *context, struct packet *packet, void *frame,
+					       const struct found_flow *found, enum flow_mode mode,
+					       const struct settings *settings)
+{
+	if (unlikely(packet->tcp_flags & TCP_SYN))
+		return continue_handshake(found, FAST_SYN_ACK);
+	if (!is_plainly_established(found->word))
+		return exit_with(SLOW_PATH);
+	if (mode == MODE_FULL_NAT)
+		return forward_full_nat(context, packet, frame, found, DIRECTION_REPLY, settings);
+	return forward_found(context, packet, frame, found, DIRECTION_REPLY, MODE_NAT, settings);
+}
+
+/* Forwards a target's packet. "may_be_full_nat" is false if the destination cannot be a NAT source address. */
+static __always_inline int forward_reply(hook_context *context, struct packet *packet, void *frame,
+					 bool may_be_full_nat, const struct settings *settings)
+{
+	struct found_flow found;
+
+	reread(packet, frame);
+	if (unlikely(packet->tcp_flags & TCP_SYN_FIN_RST) &&
+	    (packet->tcp_flags & (TCP_SYN_FIN_RST | TCP_ACK)) != (TCP_SYN | TCP_ACK))
+		return exit_with(SLOW_PATH);
+	reread(packet, frame);
+	if (may_be_full_nat && likely(find_by_port(&found, packet, frame, settings)))
+		return forward_found_reply(context, packet, frame, &found, MODE_FULL_NAT, settings);
+	if (unlikely(!find_by_client(&found, packet, frame, DIRECTION_REPLY, settings)))
+		return exit_with(SLOW_PATH);
+	return forward_found_reply(context, packet, frame, &found, MODE_NAT, settings);
+}
+
+/*
+ * Runs the fast path for a frame that parse_plain_family() has accepted, and returns a verdict or an enum fast_result.
+ * Returns XDP_PASS at once if XDP cannot handle the packet or the packet is not for Weir. The packet then continues to
+ * the TC hook.
+ */
+static __always_inline int fast_path(hook_context *context, struct packet *packet, void *frame, bool may_be_partial,
+				     __u32 skip, const struct settings *settings)
+{
+	bool may_be_ours;
+
+	reread(packet, frame);
+	if (may_be_partial && unlikely(has_partial_checksum(packet, frame)))
 		return exit_with(XDP_PASS);
-	if (may_be_request(settings, &packet.key))
-		return forward_established(context, &packet, DIRECTION_FORWARD, may_be_partial, skip, settings);
-	if (from_target_port(&packet.key))
-		return forward_established(context, &packet, DIRECTION_REPLY, may_be_partial, skip, settings);
-	return XDP_PASS;
+	/* Apply the tests of may_be_request() and may_be_for_source(), but read the address filter only once. */
+	may_be_ours = !cannot_be_vip(settings, packet->key.destination);
+	if (may_be_ours && to_listener_port(&packet->key))
+		return forward_request(context, packet, frame, skip, settings);
+	reread(packet, frame);
+	if (from_target_port(&packet->key))
+		return forward_reply(context, packet, frame, may_be_ours && settings->port_sets, settings);
+	return exit_with(XDP_PASS);
 }
 
 #endif

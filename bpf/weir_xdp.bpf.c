@@ -5,6 +5,7 @@
 #include "fast_datagram.h"
 #include "fast_handshake.h"
 #include "fast_path.h"
+#include "fast_syn.h"
 #include "hook/xdp.h"
 #include "trace.h"
 
@@ -18,16 +19,31 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, __u32 skip)
 {
 	const struct settings *settings = settings_find();
-	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
+	const struct ethhdr *ethernet;
+	struct packet v4 = {}, v6 = {};
+	__u32 interface;
+	void *frame;
 
-	if (unlikely(!settings || !ethernet || !is_for_this_host(ethernet, context->ingress_ifindex, settings) ||
-		     is_standby(context->ingress_ifindex, settings)))
+	if (unlikely(!settings))
 		return exit_with(XDP_PASS);
-	if (unlikely(settings->trace_until) && !(skip & SKIP_TRACE))
-		return exit_with(FAST_TRACE);
-	if (ethertype(ethernet) == bpf_htons(ETH_P_IP))
-		return fast_path(context, FAMILY_V4, may_be_partial, skip, settings);
-	return fast_path(context, FAMILY_V6, may_be_partial, skip, settings);
+	ethernet = packet_at(context, 0, sizeof(*ethernet));
+	interface = context->ingress_ifindex;
+	if (unlikely(!ethernet || !is_for_this_host(ethernet, interface, settings)))
+		return exit_with(XDP_PASS);
+	if (unlikely(settings->special_interfaces | settings->trace_until)) { /* one test for two rare cases */
+		if (is_standby(interface, settings))
+			return exit_with(XDP_PASS);
+		if (settings->trace_until && !(skip & SKIP_TRACE))
+			return exit_with(FAST_TRACE);
+	}
+	v4.interface = v6.interface = interface;
+	frame = parse_plain_family(context, &v4, FAMILY_V4);
+	if (frame)
+		return fast_path(context, &v4, frame, may_be_partial, skip, settings);
+	frame = parse_plain_family(context, &v6, FAMILY_V6);
+	if (frame)
+		return fast_path(context, &v6, frame, may_be_partial, skip, settings);
+	return exit_with(XDP_PASS);
 }
 
 static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
@@ -56,7 +72,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	else if (verdict == FAST_SYN_ACK)
 		verdict = forward_syn_ack(context, scratch);
 	else if (verdict == FAST_ACK)
-		verdict = forward_ack(context, &scratch->entry);
+		verdict = forward_ack(context, scratch);
 	if (verdict == SLOW_PATH || verdict == FAST_TAKE_PORT) {
 		enum step step = verdict == SLOW_PATH ? hook_parse(context, scratch, false) :
 							begin_flow(context, scratch, STEP_TAKE_PORT);

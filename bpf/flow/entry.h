@@ -14,8 +14,13 @@
  */
 static __always_inline void entry_locate(struct flow_entry *entry, const struct settings *settings)
 {
-	entry->home = flow_home(settings, 0, entry->flow.family, entry->addresses.client, entry->flow.client_port,
-				entry->flow.protocol);
+	const struct flow_home home = flow_home(settings, 0, entry->flow.family, entry->addresses.client,
+						entry->flow.client_port, entry->flow.protocol);
+
+	/* If the whole struct were copied, the compiler would pack its fields into one register and unpack them again. */
+	entry->home.bucket = home.bucket;
+	entry->home.tag = home.tag;
+	entry->home.way = home.way;
 	entry->id = NO_FLOW;
 	entry->states = ANY_STATE;
 }

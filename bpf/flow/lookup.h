@@ -146,83 +146,96 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 	return bucket && !bucket->overflowed && !tagged_ways(bucket, entry->home.tag);
 }
 
-/* The fast path's lookup key: two 64-bit words that are compared with the record of an established flow. */
-struct established_key {
-	__u64 word; /* the record's first 8 bytes: client address, client port, state and flags */
+/* The fast path's lookup key: two 64-bit words that are compared with the start of a record. */
+struct short_key {
+	__u64 client; /* the client's address and port */
 	__u64 end; /* the address and port of the VIP (for a reply, of the target), the protocol and the family */
 };
 
-/*
- * Returns the flow record if it matches the key, or else NULL. The CPU must read the record's state before its other
- * fields. To enforce that order, load_after() makes the returned pointer depend on the value of the record's first 8
- * bytes, which hold the state.
- */
-static __always_inline struct flow *match_established(struct flow *flow, const struct established_key *key,
-						      enum direction direction)
+/* Returns the short_key.end of a flow. */
+static __always_inline __u64 short_key_end(const struct flow *flow, enum direction direction)
 {
-	__u64 word = flow_word(flow), end;
+	const __u64 end = direction == DIRECTION_FORWARD ? flow->vip | (__u64)flow->vip_port << 32 :
+							   flow->address | (__u64)flow->port << 32;
 
-	flow = load_after(word, flow);
-	if (word != key->word)
-		return NULL;
-	end = word_at(flow, offsetof(struct flow, vip));
+	return end | (__u64)flow->protocol << 48 | (__u64)flow->family << 56;
+}
+
+/* A record that the fast path has found. The record may be in any state. */
+struct found_flow {
+	struct flow *flow;
+	__u64 word; /* the record's first 8 bytes, which were read before its other fields */
+	__u32 bucket;
+	__u32 way;
+};
+
+/*
+ * Whether the record at position "way" matches the key. Describes the record in *found. The CPU must read the record's
+ * state before its other fields. To enforce that order, load_after() makes found->flow depend on the value of the
+ * record's first 8 bytes, which hold the state.
+ */
+static __always_inline bool match_short_key(struct found_flow *found, struct flow_bucket *bucket, __u64 way,
+					    const struct short_key *key, enum direction direction)
+{
+	__u64 end;
+
+	found->way = way;
+	found->word = flow_word(&bucket->flows[way]);
+	found->flow = load_after(found->word, &bucket->flows[way]);
+	if (unlikely(!same_client(found->word, key->client)))
+		return false;
+	end = word_at(found->flow, offsetof(struct flow, vip));
 	/*
 	 * A reply cannot match a full-NAT or DSR flow here (flow->source is not 0 for those). This lookup expects
 	 * replies that are addressed to the client. Full-NAT replies go to the translated source address instead, and
 	 * DSR replies bypass this host.
 	 */
-	if (direction == DIRECTION_REPLY && flow->source)
-		return NULL;
+	if (direction == DIRECTION_REPLY && found->flow->source)
+		return false;
 	if (direction == DIRECTION_REPLY)
-		end = end >> 48 << 48 | client_of(word_at(flow, offsetof(struct flow, address)));
-	return end == key->end ? flow : NULL;
+		end = end >> 48 << 48 | client_of(word_at(found->flow, offsetof(struct flow, address)));
+	return likely(end == key->end);
 }
 
 /*
- * Looks up an established flow for the fast path. It tries at most four positions in the bucket: the one that the hash
- * selects, the adjacent one, and two whose hash tag matches. It can therefore miss a flow, so after NULL the caller
- * must use the general lookup.
+ * Looks up a flow in its home bucket, for the fast path. It tries at most four positions: the one that the hash
+ * selects, the adjacent one, and two whose hash tag matches. It can therefore miss a flow, and it can find an old
+ * record of the same client. So if it finds no record in the expected state, the caller must use the general lookup.
  *
  * Only 32 bits of each address are compared. For IPv6, the caller must compare the full addresses.
  *
  * "expected" is the caller's guess whether the record is IPv4 or IPv6; see record_family(). The guess decides which
  * positions are tried first.
  */
-static __always_inline struct flow *flow_find_established(const struct flow_home *home,
-							  const struct established_key *key, enum direction direction,
-							  enum family family, enum family expected, __u32 *id)
+static __always_inline bool flow_find_quickly(struct found_flow *found, struct flow_bucket *bucket,
+					      const struct flow_home *home, const struct short_key *key,
+					      enum direction direction, enum family family, enum family expected)
 {
-	struct flow_bucket *bucket = bucket_find(home->bucket);
-	struct flow *flow;
-	__u64 way, ways;
+	__u64 way = expected == FAMILY_V6 ? pair_of(home->way) : way_of(home->way), ways;
 
-	if (!bucket)
-		return NULL;
-	way = expected == FAMILY_V6 ? pair_of(home->way) : way_of(home->way);
+	found->bucket = home->bucket;
 	if (expected == FAMILY_V6) /* an IPv6 record spans two cache lines, so load the second one in parallel */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
-	flow = match_established(&bucket->flows[way], key, direction);
-	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
-		return NULL; /* same client, but the rest of the key differs; use the general lookup */
-	if (!flow) {
-		way = second_way(way, expected);
-		/*
-		 * Prefetch the bucket's hash tags for the search below. IPv6 flows need that search more often than
-		 * IPv4 flows, because they are more often stored outside the two positions that are tried first.
-		 */
-		if (expected == FAMILY_V6)
-			bucket_prefetch(bucket, way, FAMILY_V6);
-		flow = match_established(&bucket->flows[way], key, direction);
-	}
-	ways = flow ? 0 : tagged_ways(bucket, home->tag);
-	for (int i = 0; i < 2 && ways && !flow; i++, ways &= ways - 1) {
+	if (match_short_key(found, bucket, way, key, direction))
+		return true;
+	/*
+	 * Prefetch the bucket's hash tags for the search below. IPv6 flows need that search more often than IPv4 flows,
+	 * because they are more often stored outside the two positions that are tried first.
+	 */
+	way = second_way(way, expected);
+	if (expected == FAMILY_V6)
+		bucket_prefetch(bucket, way, FAMILY_V6);
+	if (match_short_key(found, bucket, way, key, direction))
+		return true;
+	ways = tagged_ways(bucket, home->tag);
+	for (int i = 0; i < 2 && ways; i++, ways &= ways - 1) {
 		way = family == FAMILY_V6 ? pair_of(first_way(ways)) : first_way(ways);
 		if (family == FAMILY_V6)
 			(void)READ_ONCE(bucket->flows[way + 1].client);
-		flow = match_established(&bucket->flows[way], key, direction);
+		if (match_short_key(found, bucket, way, key, direction))
+			return true;
 	}
-	*id = flow_id(home->bucket, way);
-	return flow;
+	return false;
 }
 
 #endif

@@ -61,7 +61,10 @@ static __always_inline __u64 word_with(__u64 word, __u8 state, __u8 flags)
 
 static __always_inline bool same_client(__u64 word, __u64 other)
 {
-	return !client_of(word ^ other);
+	__u64 difference = (word ^ other) << 16;
+
+	barrier_var(difference); /* the compiler would replace the shift with a 64-bit mask, which needs a register */
+	return !difference;
 }
 
 /*
@@ -80,7 +83,7 @@ static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 wor
 
 static __always_inline __u32 flow_proxy(const struct flow *flow)
 {
-	return flow->proxy[0] | (__u32)flow->proxy[1] << 8 | (__u32)flow->proxy[2] << 16;
+	return *(const __u32 *)flow->proxy & 0xffffff;
 }
 
 static __always_inline void flow_set_proxy(struct flow *flow, __u32 proxy)

@@ -68,13 +68,13 @@ static __always_inline __sum16 *checksum_of(hook_context *context, const struct 
 /* Applies a delta to the TCP or UDP checksum at "check". */
 static __always_inline void checksum_write(__sum16 *check, const struct packet *packet, __u32 delta)
 {
-	__u16 fixed;
-
-	if (unlikely(!*check) && is_udp(packet))
+	if (unlikely(is_udp(packet) && !*check))
 		return;
-	fixed = checksum_apply(*check, delta);
-	/* In UDP 0 means "no checksum", so a sum of 0 is sent as 0xffff (RFC 768). TCP accepts both. */
-	*check = fixed ? fixed : 0xffff;
+	/*
+	 * In UDP 0 means "no checksum", so a sum of 0 is sent as 0xffff (RFC 768). TCP accepts both. Subtracting the
+	 * delta gives the result of checksum_apply(), but never 0.
+	 */
+	*check = checksum_fold(*check + (__u64)~delta);
 }
 
 static __always_inline bool hook_fix_checksum(hook_context *context, const struct packet *packet, __u32 address_delta,

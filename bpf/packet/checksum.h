@@ -17,28 +17,23 @@
  */
 #define HOP_LIMIT_DELTA ((__u16)~bpf_htons(0x0001))
 
+/*
+ * Folds a sum of up to 48 bits to 16 bits, with end-around carry. One multiplication does that: the factor has a 1 in
+ * each 16-bit word, so the product's top word is the sum of all words, and the lower words supply the carries.
+ */
 static __always_inline __u16 checksum_fold(__u64 sum)
 {
-	sum = (sum & 0xffffffff) + (sum >> 32);
-	sum = (sum & 0xffff) + (sum >> 16);
-	sum = (sum & 0xffff) + (sum >> 16);
-	sum = (sum & 0xffff) + (sum >> 16);
-	return sum;
+	return sum * 0x0001000100010001ULL >> 48;
 }
 
-/*
- * Whether checksum_fold(sum) == value, treating 0 and 0xffff as equal. To save instructions, it does not fold the sum.
- * It makes the equivalent test that (sum - value) is divisible by 0xffff, by multiplying by the modular inverse.
- */
+/* Whether checksum_fold(sum) == value, treating 0 and 0xffff as equal. */
 static __always_inline bool checksum_folds_to(__u64 sum, __u16 value)
 {
-	const __u64 inverse = 0xfffefffefffeffffULL; /* inverse * 0xffff == 1, modulo 2^64 */
-
-	return ((sum + (__u16)~value) * inverse) >> 48 == 0;
+	return checksum_fold(sum + ~(__u32)value) == 0xffff;
 }
 
 /*
- * Returns the checksum delta for replacing an address of 1 or 4 words. The result is folded to 20 bits, so that several
+ * Returns the checksum delta for replacing an address of 1 or 4 words. The result is folded to 16 bits, so that several
  * deltas can be added without overflow.
  */
 static __always_inline __u32 checksum_address_delta(const __be32 *from, const __be32 *to, int words)
@@ -48,7 +43,7 @@ static __always_inline __u32 checksum_address_delta(const __be32 *from, const __
 #pragma unroll
 	for (int i = 0; i < words; i++)
 		sum += (__u64)(__u32)~from[i] + to[i];
-	return (sum & 0xffff) + (sum >> 16);
+	return checksum_fold(sum);
 }
 
 /* The offset of the checksum in the header of TCP or UDP. */
@@ -79,11 +74,7 @@ static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 l
 /* Applies a delta, or the sum of a few deltas, to a checksum: HC' = ~(~HC + delta), as in RFC 1624. */
 static __always_inline __u16 checksum_apply(__u16 checksum, __u32 delta)
 {
-	__u32 sum = (__u16)~checksum + delta;
-
-	sum = (sum & 0xffff) + (sum >> 16);
-	sum = (sum & 0xffff) + (sum >> 16);
-	return ~sum;
+	return ~checksum_fold((__u64)(__u16)~checksum + delta);
 }
 
 #endif

@@ -58,6 +58,7 @@ static __always_inline void *packet_at(const hook_context *context, __u32 offset
 	if (offset > HEADERS_MAX)
 		return NULL;
 	at += offset;
+	__builtin_assume(at != NULL); /* lets the compiler merge the caller's test for NULL with the bounds check */
 	return at + size > end ? NULL : at;
 }
 
@@ -136,6 +137,11 @@ static __always_inline bool exceeds_mtu(const struct packet *packet, __u32 mtu)
 	__u32 segment = packet->transport - packet->network + packet->transport_length + packet->gso_size;
 
 	return (packet->flags & PACKET_GSO ? segment : packet->bytes) > mtu;
+}
+
+static __always_inline __u32 ip_header_length(__u8 family)
+{
+	return family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 }
 
 static __always_inline __u8 other_family(__u8 family)

@@ -240,81 +240,94 @@ __noinline enum reason parse_any(hook_context *context, struct packet *packet)
 /* The first byte of an IPv4 header without options: version 4, five words. */
 #define IPV4_WITHOUT_OPTIONS 0x45
 
-static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct iphdr *ip)
+static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 {
-	if (*(const __u8 *)ip != IPV4_WITHOUT_OPTIONS || ip->frag_off & (IPV4_FRAGMENT_OFFSET | IPV4_MORE_FRAGMENTS) ||
-	    is_loopback_net(ip->saddr) || is_loopback_net(ip->daddr))
-		return false;
-	packet->family = FAMILY_V4;
-	packet->flags = ip->frag_off & IPV4_DONT_FRAGMENT ? PACKET_DONT_FRAGMENT : 0;
-	packet->bytes = bpf_ntohs(ip->tot_len);
-	packet->ttl = ip->ttl;
-	packet->key.source[0] = ip->saddr;
-	packet->key.destination[0] = ip->daddr;
-	return true;
+	return *(const __u8 *)ip == IPV4_WITHOUT_OPTIONS &&
+	       !(ip->frag_off & (IPV4_FRAGMENT_OFFSET | IPV4_MORE_FRAGMENTS)) && !is_loopback_net(ip->saddr) &&
+	       !is_loopback_net(ip->daddr);
 }
 
-static __always_inline bool parse_plain_ipv6(struct packet *packet, const struct ipv6hdr *ip)
+/*
+ * For speed, this function recognizes the loopback address ::1 by its first 32 bits. No other address in real use
+ * starts with 32 zero bits.
+ */
+static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {
-	/*
-	 * Leave the loopback address ::1 to parse_any(). For speed, test only whether the first 32 bits are zero. No
-	 * other address in real use starts with 32 zero bits.
-	 */
-	if (ip->version != 6 || !ip->saddr.in6_u.u6_addr32[0] || !ip->daddr.in6_u.u6_addr32[0])
-		return false;
-	packet->family = FAMILY_V6;
-	packet->flags = PACKET_DONT_FRAGMENT;
-	packet->bytes = sizeof(*ip) + bpf_ntohs(ip->payload_len);
-	packet->ttl = ip->hop_limit;
-	__builtin_memcpy(packet->key.source, &ip->saddr, sizeof(packet->key.source));
-	__builtin_memcpy(packet->key.destination, &ip->daddr, sizeof(packet->key.destination));
-	return true;
+	return ip->version == 6 && ip->saddr.in6_u.u6_addr32[0] && ip->daddr.in6_u.u6_addr32[0];
 }
 
-static __always_inline bool parse_plain_transport(struct packet *packet, const struct tcphdr *tcp, __u32 header,
-						  __u8 protocol)
+/* Whether the packet is TCP or UDP, and its lengths allow for the transport header. */
+static __always_inline bool has_plain_transport(const struct packet *packet, const void *transport)
 {
-	const struct udphdr *udp = (const void *)tcp;
+	const __u32 header = ip_header_length(packet->family);
+	const struct tcphdr *tcp = transport;
+	const struct udphdr *udp = transport;
 
-	if (protocol == IPPROTO_TCP) {
-		if (packet->bytes < header + sizeof(*tcp) || tcp->doff < 5)
-			return false;
-		packet->tcp_flags = ((const __u8 *)tcp)[13];
-	} else if (protocol != IPPROTO_UDP || packet->bytes < header + sizeof(*udp) ||
-		   bpf_ntohs(udp->len) < sizeof(*udp)) {
-		return false;
-	}
+	if (likely(packet->key.protocol == IPPROTO_TCP))
+		return packet->bytes >= header + sizeof(*tcp) && tcp->doff >= 5;
+	return is_udp(packet) && packet->bytes >= header + sizeof(*udp) && bpf_ntohs(udp->len) >= sizeof(*udp);
+}
+
+/*
+ * Copies the header fields of a frame that parse_plain_family() has accepted. "family" must be a compile-time
+ * constant.
+ */
+static __always_inline void read_plain_headers(struct packet *packet, const void *frame, enum family family)
+{
+	const struct iphdr *ip4 = frame + ETH_HLEN;
+	const struct ipv6hdr *ip6 = frame + ETH_HLEN;
+	const struct tcphdr *tcp = frame + ETH_HLEN + ip_header_length(family);
+
+	packet->flags &= ~PACKET_DONT_FRAGMENT;
+	if (family == FAMILY_V6 || ip4->frag_off & IPV4_DONT_FRAGMENT)
+		packet->flags |= PACKET_DONT_FRAGMENT;
+	packet->family = family;
 	packet->network = ETH_HLEN;
-	packet->transport = ETH_HLEN + header;
+	packet->transport = ETH_HLEN + ip_header_length(family);
+	if (family == FAMILY_V4) {
+		packet->bytes = bpf_ntohs(ip4->tot_len);
+		packet->ttl = ip4->ttl;
+		packet->key.protocol = ip4->protocol;
+		packet->key.source[0] = ip4->saddr;
+		packet->key.destination[0] = ip4->daddr;
+	} else {
+		packet->bytes = sizeof(*ip6) + bpf_ntohs(ip6->payload_len);
+		packet->ttl = ip6->hop_limit;
+		packet->key.protocol = ip6->nexthdr;
+#pragma unroll
+		for (int i = 0; i < 4; i++) {
+			packet->key.source[i] = ip6->saddr.in6_u.u6_addr32[i];
+			packet->key.destination[i] = ip6->daddr.in6_u.u6_addr32[i];
+		}
+	}
 	packet->key.source_port = tcp->source;
 	packet->key.destination_port = tcp->dest;
-	packet->key.protocol = protocol;
-	return true;
+	packet->tcp_flags = packet->key.protocol == IPPROTO_TCP ? ((const __u8 *)tcp)[13] : 0;
 }
 
 /*
  * Parses the common case, 13 ns faster than parse_any(): unfragmented TCP or UDP without IP options or extension
- * headers. Returns false for any other packet, and for loopback addresses, which output/guard.h must check.
- * "family" must be a compile-time constant.
+ * headers. Returns a pointer to the frame, whose bounds have been checked up to the end of a TCP header. Returns NULL
+ * for any other packet, and for loopback addresses, which output/guard.h must check. "family" must be a compile-time
+ * constant.
  */
-static __always_inline bool parse_plain_family(hook_context *context, struct packet *packet, enum family family)
+static __always_inline void *parse_plain_family(hook_context *context, struct packet *packet, enum family family)
 {
-	const struct ethhdr *ethernet = packet_pointer(context, data);
-	const void *network = ethernet + 1, *end = packet_pointer(context, data_end);
-	const __u32 header = family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
-	const struct ipv6hdr *ip6 = network;
-	const struct iphdr *ip4 = network;
-	const struct tcphdr *tcp = network + header;
+	const __u32 transport = ETH_HLEN + ip_header_length(family);
+	void *frame = packet_at(context, 0, transport + sizeof(struct tcphdr));
+	struct packet candidate = {};
 
-	if ((void *)(tcp + 1) > end || ethertype(ethernet) != bpf_htons(family == FAMILY_V4 ? ETH_P_IP : ETH_P_IPV6))
-		return false;
-	if (!(family == FAMILY_V4 ? parse_plain_ipv4(packet, ip4) : parse_plain_ipv6(packet, ip6)) ||
-	    !parse_plain_transport(packet, tcp, header, family == FAMILY_V4 ? ip4->protocol : ip6->nexthdr))
-		return false;
-	if (network + packet->bytes <= end)
-		return true;
+	if (!frame || ethertype(frame) != bpf_htons(family == FAMILY_V4 ? ETH_P_IP : ETH_P_IPV6) ||
+	    !(family == FAMILY_V4 ? is_plain_ipv4(frame + ETH_HLEN) : is_plain_ipv6(frame + ETH_HLEN)))
+		return NULL;
+	read_plain_headers(&candidate, frame, family); /* a copy, because parse_any() needs the ports to be 0 */
+	if (!has_plain_transport(&candidate, frame + transport))
+		return NULL;
+	read_plain_headers(packet, frame, family);
+	if (likely(frame + ETH_HLEN + packet->bytes <= packet_pointer(context, data_end)))
+		return frame;
 	packet->flags |= PACKET_MULTI_BUFFER;
-	return ETH_HLEN + packet->bytes <= hook_length(context);
+	return ETH_HLEN + packet->bytes <= hook_length(context) ? frame : NULL;
 }
 
 static __always_inline bool parse_plain(hook_context *context, struct packet *packet)

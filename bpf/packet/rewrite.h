@@ -40,11 +40,6 @@ static __always_inline __u32 rewrite_port_delta(const struct rewrite *rewrite)
 	return rewrite->source.port_delta + rewrite->destination.port_delta;
 }
 
-static __always_inline __u32 ip_header_length(__u8 family)
-{
-	return family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
-}
-
 /* The number of bytes that a tunnel adds to a packet. */
 static __always_inline __u32 tunnel_overhead(struct tunnel tunnel)
 {

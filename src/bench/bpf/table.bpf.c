@@ -147,16 +147,16 @@ int add_flows(struct xdp_md *context)
 	return XDP_PASS;
 }
 
-/* Looks up a random flow with flow_find_established(). If "really" is false, it only builds the key, as a baseline. */
+/* Looks up a random flow with flow_find_quickly(). If "really" is false, it only builds the key, as a baseline. */
 __noinline int look_once(bool really)
 {
 	const struct settings *settings = settings_find();
 	struct walk *walk = walk_find();
-	const struct flow *flow;
+	struct flow_bucket *bucket;
 	struct flow_entry *entry;
-	struct established_key key;
+	struct found_flow found;
+	struct short_key key;
 	struct flow_home home;
-	__u32 id;
 
 	if (!walk || !settings)
 		return 0;
@@ -164,15 +164,16 @@ __noinline int look_once(bool really)
 	aim(walk, random_next(&walk->random) & walk->mask);
 	home = flow_home(settings, 0, entry->flow.family, entry->addresses.client, entry->flow.client_port,
 			 entry->flow.protocol);
-	key.word = word_with(flow_word(&entry->flow), FLOW_ESTABLISHED, 0);
+	key.client = flow_word(&entry->flow);
 	key.end = word_at(&entry->flow, offsetof(struct flow, vip));
 	if (!really) {
-		walk->sum += home.bucket + home.tag + home.way + key.word;
+		walk->sum += home.bucket + home.tag + home.way + key.client;
 		return 0;
 	}
-	flow = flow_find_established(&home, &key, DIRECTION_FORWARD, entry->flow.family, entry->flow.family, &id);
-	if (flow)
-		walk->sum += flow->target;
+	bucket = bucket_find(home.bucket);
+	if (bucket &&
+	    flow_find_quickly(&found, bucket, &home, &key, DIRECTION_FORWARD, entry->flow.family, entry->flow.family))
+		walk->sum += found.flow->target;
 	else
 		walk->missed++;
 	return 0;

@@ -34,8 +34,7 @@ final class DataPathArchitectureTest {
             "hook/.*|sni/.*|proxy/.*|order/.*",
             "[^/]*");
 
-    private static final Set<String> ONLY_AT_XDP =
-            Set.of("hook/xdp.h", "fast_path.h", "fast_insert.h", "fast_handshake.h", "fast_datagram.h");
+    private static final Pattern ONLY_AT_XDP = Pattern.compile("hook/xdp\\.h|fast_\\w+\\.h");
     private static final Pattern MAY_NAME_MODES =
             Pattern.compile("mode/.*|sni/.*|proxy/.*|order/.*|weir_hello\\.bpf\\.c");
     private static final List<String> FIRST_STATES = List.of(
@@ -45,12 +44,8 @@ final class DataPathArchitectureTest {
     private static final Pattern LEADING_INCLUDE = Pattern.compile("\\A\\s*#ifndef \\w+\\n#define \\w+\\s+" + INCLUDE);
     private static final Pattern FUNCTION = Pattern.compile("(?m)^(?:static|__noinline) [^(]*\\b(\\w+)\\(");
     private static final Pattern CALL = Pattern.compile("(\\w+)\\(");
-    /**
-     * Matches C code that changes a flow's state: an assignment to {@code state}, or a call of {@code word_with()}. It
-     * skips {@code key.word = word_with(...)}, because that builds a lookup key and changes no flow.
-     */
-    private static final Pattern STATE_WRITE =
-            Pattern.compile("((?:\\.|->)state\\s+=\\s[^;]*|(?<!key\\.word = )word_with\\([^;]*)");
+    /** Matches C code that changes a flow's state: an assignment to {@code state}, or a call of {@code word_with()}. */
+    private static final Pattern STATE_WRITE = Pattern.compile("((?:\\.|->)state\\s+=\\s[^;]*|word_with\\([^;]*)");
 
     private static final Pattern STATE = Pattern.compile("\\b(FLOW_\\w+)");
 
@@ -72,7 +67,8 @@ final class DataPathArchitectureTest {
     @Test
     void each_header_compiles_alone() {
         List<String> headers = SOURCES.keySet().stream()
-                .filter(file -> file.endsWith(".h") && !ONLY_AT_XDP.contains(file))
+                .filter(file ->
+                        file.endsWith(".h") && !ONLY_AT_XDP.matcher(file).matches())
                 .toList();
         assertThat(headers).contains("balance.h", "hook/tc.h");
         // If header A starts by including header B, then compiling A also proves that B compiles alone. So skip B.
@@ -80,7 +76,7 @@ final class DataPathArchitectureTest {
                 .flatMap(header -> found(LEADING_INCLUDE, SOURCES.get(header)))
                 .toList();
         compile(headers.stream().filter(header -> !leading.contains(header)).toList(), "-UHOOK_XDP");
-        compile(List.copyOf(ONLY_AT_XDP), "-DHOOK_XDP");
+        compile(SOURCES.keySet().stream().filter(ONLY_AT_XDP.asMatchPredicate()).toList(), "-DHOOK_XDP");
     }
 
     @Test
