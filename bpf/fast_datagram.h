@@ -170,13 +170,13 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 	 * has a VIP and no access rules.
 	 */
 	service = family == FAMILY_V4 ? listener_of_vip(&packet, settings) : NULL;
-	if (!service || !mode_is_plain_listener(service) || service->flags & SERVICE_ACCESS) {
+	if (!service || !mode_is_plain_listener(service) || service->flags & SERVICE_MAY_DENY) {
 		scratch->packet = packet;
 		service = service ?: listener_find(&scratch->packet);
 	}
 	if (!service || !(service->flags & SERVICE_PER_DATAGRAM) || !mode_has_fast_syn(service))
 		return FAST_FLOW;
-	if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
+	if ((service->flags & SERVICE_MAY_DENY && is_denied(&scratch->packet, (struct service *)service)) ||
 	    bypasses_listener(context, &scratch->packet, service))
 		return SLOW_PATH;
 	/* IPv6 addresses are too large to stay in registers, so IPv6 uses the copy in scratch->packet. */

@@ -5,6 +5,9 @@
 
 #include "packet/packet.h"
 
+/* The listener flags with which is_denied() can return true. Hot paths skip the call if none is set. */
+#define SERVICE_MAY_DENY SERVICE_ACCESS
+
 /*
  * Whether the listener's access list refuses the client. Every list has a catch-all prefix for each address family, so
  * the lookup can fail only while the list is being removed. In that case the client is refused.

@@ -221,7 +221,7 @@ static __always_inline enum reason select_target(const struct packet *packet, co
 	enum reason reason;
 	int index;
 
-	if (service->flags & SERVICE_ACCESS && is_denied((struct packet *)packet, (struct service *)service))
+	if (service->flags & SERVICE_MAY_DENY && is_denied((struct packet *)packet, (struct service *)service))
 		return REASON_DENIED;
 	reason = select_slot(packet, service, settings, choice);
 	if (reason)

@@ -73,7 +73,7 @@ __noinline enum bind_step answer_syn(hook_context *context, struct scratch *scra
 	learnt = target_options_of(binding->proxy, packet->family);
 	if (!learnt || !may_answer(context, packet) || !has_valid_checksum(context, packet))
 		return bind_drop(binding, REASON_HELLO_DROPPED);
-	if (binding->flags & SERVICE_ACCESS && is_denied(packet, listener_find(packet)))
+	if (binding->flags & SERVICE_MAY_DENY && is_denied(packet, listener_find(packet)))
 		return bind_drop(binding, REASON_DENIED);
 	if (is_source_limited(scratch, LIMIT_PEEK))
 		return bind_drop(binding, REASON_SOURCE_LIMITED);
