@@ -60,7 +60,7 @@ public final class HealthCheckKeys {
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.flag(),
-                        "as for client connections, but `false` if the check uses another port than they do",
+                        "`true` if the proxy sets `:proxy-protocol` and the check uses the service's port",
                         HealthCheck::proxyProtocol)
                 .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();
