@@ -21,22 +21,26 @@ struct unlocked_read {
 };
 
 /*
- * Copies the record that fast_path.h has found to scratch->entry. Returns false if the record has changed since, or if
- * the fast path cannot handle the flow's handshake.
+ * Copies the record that fast_path.h has found to scratch->entry. Returns false if the record's first 8 bytes have
+ * changed since, or if the fast path cannot handle the flow's handshake. The entry's lookup key is not set. So for an
+ * IPv4 flow, the client and the VIP are valid only in entry->flow.
  */
 static __always_inline bool read_handshake(struct unlocked_read *read, struct scratch *scratch,
 					   const struct settings *settings)
 {
 	struct flow_entry *entry = &scratch->entry;
 	const struct flow_bucket *bucket = read->bucket = bucket_of(entry->id);
+	__u64 word;
 
 	if (!bucket)
 		return false;
 	read->word = scratch->word;
 	read->inserts = READ_ONCE(bucket->inserts);
 	(void)READ_ONCE(bucket->lru_stamp[0]); /* prefetch the lock */
-	entry_load(entry, load_after(read->inserts, bucket), way_of(entry->id));
-	return flow_word(&entry->flow) == read->word && mode_has_plain_handshake(&entry->flow) &&
+	bucket = load_after(read->inserts, bucket);
+	word = flow_word(&bucket->flows[way_of(entry->id)]);
+	entry_load(entry, load_after(word, bucket), way_of(entry->id));
+	return word == read->word && flow_word(&entry->flow) == word && mode_has_plain_handshake(&entry->flow) &&
 	       !has_timed_out(&entry->flow, settings, jiffies());
 }
 
@@ -65,13 +69,34 @@ static __always_inline bool write_if_unchanged(const struct unlocked_read *read,
 }
 
 /*
- * Whether a reply has the flow's target and ports. The record may have been reused since the fast path found it, for a
- * new attempt of the same client.
+ * Whether a client's packet belongs to the flow in "entry". Since fast_path.h found the record, another CPU may have
+ * reused it for a new connection from the same client port.
  */
-static __always_inline bool is_reply_of(const struct flow *flow, const struct flow_key *key)
+static __always_inline bool is_request_of(const struct flow_entry *entry, const struct packet *packet)
 {
-	return flow->address == address_word(key->source) && flow->port == key->source_port &&
-	       (flow->source_port ?: flow->client_port) == key->destination_port;
+	const struct flow_key *key = &packet->key;
+
+	if (entry->flow.family != packet->family || entry->flow.vip_port != key->destination_port)
+		return false;
+	if (packet->family == FAMILY_V4)
+		return entry->flow.vip == key->destination[0];
+	return same_address(entry->addresses.vip, key->destination) &&
+	       same_address(entry->addresses.client, key->source);
+}
+
+/* Like is_request_of(), but for a target's packet. */
+static __always_inline bool is_reply_of(const struct flow_entry *entry, const struct packet *packet)
+{
+	const struct flow_key *key = &packet->key;
+	const struct flow *flow = &entry->flow;
+
+	if (flow->family != packet->family || mode_keeps_addresses(flow->mode) || flow->port != key->source_port ||
+	    !same_address(entry->addresses.target, key->source))
+		return false;
+	if (mode_translates_source(flow))
+		return flow->source_port == key->destination_port;
+	return flow->client_port == key->destination_port &&
+	       (packet->family == FAMILY_V4 || same_address(entry->addresses.client, key->destination));
 }
 
 /* Looks up the next hop to the client of the flow in "entry". Overwrites the addresses in packet->key. */
@@ -104,7 +129,7 @@ __noinline int forward_syn_ack(hook_context *context, struct scratch *scratch)
 		return SLOW_PATH;
 	entry = &scratch->entry;
 	tcp = tcp_header(context, &packet);
-	if (!tcp || entry->flow.state != FLOW_SYN_SENT || !is_reply_of(&entry->flow, &packet.key))
+	if (!tcp || entry->flow.state != FLOW_SYN_SENT || !is_reply_of(entry, &packet))
 		return SLOW_PATH;
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	/* In full NAT, the reply's port identifies the flow, so other records of the client do not matter. */
@@ -153,7 +178,8 @@ __noinline int forward_ack(hook_context *context, struct scratch *scratch)
 	    !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
 		return SLOW_PATH;
 	entry = &scratch->entry;
-	if (!mode_completes_handshake(context, &packet, &entry->flow) || !has_room_for(&entry->flow, settings))
+	if (!is_request_of(entry, &packet) || !mode_completes_handshake(context, &packet, &entry->flow) ||
+	    !has_room_for(&entry->flow, settings))
 		return SLOW_PATH;
 	counters = reachable_target(&packet, entry->flow.target, settings);
 	if (!counters || !is_sole_record(&read, entry->id))

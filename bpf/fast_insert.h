@@ -14,14 +14,13 @@ enum first_insert {
 	FIRST_REFUSED = -2, /* not inserted: the bucket is full, or this client port may already have a flow */
 };
 
-/* Prefetches the bucket that the entry's key hashes to, and returns that bucket. */
-static __always_inline struct flow_bucket *prefetch_home_bucket(const struct flow_entry *entry)
+/* Prefetches the bucket that the entry's key hashes to. */
+static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
 {
-	struct flow_bucket *bucket = bucket_find(entry->home.bucket);
+	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
 
 	if (bucket)
 		bucket_prefetch(bucket, entry->home.way, entry->flow.family);
-	return bucket;
 }
 
 /*

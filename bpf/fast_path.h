@@ -187,7 +187,7 @@ static __always_inline int forward_full_nat(hook_context *context, struct packet
 }
 
 /* Whether a record belongs to an established flow that has no flags set. "word" is the record's first 8 bytes. */
-static __always_inline bool is_plainly_established(__u64 word)
+static __always_inline bool is_established_without_flags(__u64 word)
 {
 	__u64 state_and_flags = word >> 48;
 
@@ -226,7 +226,7 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 	}
 	if (unlikely(!find_by_client(&found, packet, frame, DIRECTION_FORWARD, settings)))
 		return exit_with(SLOW_PATH);
-	if (!is_plainly_established(found.word))
+	if (!is_established_without_flags(found.word))
 		return continue_handshake(&found, FAST_ACK);
 	if (mode_translates_source(found.flow))
 		return forward_full_nat(context, packet, frame, &found, DIRECTION_FORWARD, settings);
@@ -242,7 +242,7 @@ static __always_inline int forward_found_reply(hook_context *context, struct pac
 {
 	if (unlikely(packet->tcp_flags & TCP_SYN))
 		return continue_handshake(found, FAST_SYN_ACK);
-	if (!is_plainly_established(found->word))
+	if (!is_established_without_flags(found->word))
 		return exit_with(SLOW_PATH);
 	if (mode == MODE_FULL_NAT)
 		return forward_full_nat(context, packet, frame, found, DIRECTION_REPLY, settings);

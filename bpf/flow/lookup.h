@@ -225,14 +225,14 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 	way = second_way(way, expected);
 	if (expected == FAMILY_V6)
 		bucket_prefetch(bucket, way, FAMILY_V6);
-	if (match_short_key(found, bucket, way, key, direction))
+	if (match_short_key(found, bucket, way, key, direction) && state_of(found->word) != FLOW_REPLACED)
 		return true;
 	ways = tagged_ways(bucket, home->tag);
 	for (int i = 0; i < 2 && ways; i++, ways &= ways - 1) {
 		way = family == FAMILY_V6 ? pair_of(first_way(ways)) : first_way(ways);
 		if (family == FAMILY_V6)
 			(void)READ_ONCE(bucket->flows[way + 1].client);
-		if (match_short_key(found, bucket, way, key, direction))
+		if (match_short_key(found, bucket, way, key, direction) && state_of(found->word) != FLOW_REPLACED)
 			return true;
 	}
 	return false;

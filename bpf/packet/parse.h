@@ -320,7 +320,8 @@ static __always_inline void *parse_plain_family(hook_context *context, struct pa
 	if (!frame || ethertype(frame) != bpf_htons(family == FAMILY_V4 ? ETH_P_IP : ETH_P_IPV6) ||
 	    !(family == FAMILY_V4 ? is_plain_ipv4(frame + ETH_HLEN) : is_plain_ipv6(frame + ETH_HLEN)))
 		return NULL;
-	read_plain_headers(&candidate, frame, family); /* a copy, because parse_any() needs the ports to be 0 */
+	/* Leave *packet unchanged for other protocols, because parse_any() expects its ports to be 0. */
+	read_plain_headers(&candidate, frame, family);
 	if (!has_plain_transport(&candidate, frame + transport))
 		return NULL;
 	read_plain_headers(packet, frame, family);
