@@ -17,7 +17,9 @@ __noinline bool is_denied(struct packet *packet, struct service *service)
 	struct access_key key;
 	const __u32 *allows;
 
-	if (!packet || !service || !(service->flags & SERVICE_ACCESS))
+	if (!packet || !service)
+		return false;
+	if (!(service->flags & SERVICE_ACCESS))
 		return false;
 	key = (struct access_key){
 		.prefix_length = ACCESS_BITS + (packet->family == FAMILY_V4 ? 32 : 128),
