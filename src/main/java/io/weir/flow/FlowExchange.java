@@ -177,6 +177,10 @@ final class FlowExchange {
         vipMoves.update(current, now);
     }
 
+    void routed(Set<IpAddress> moved, long now) {
+        vipMoves.routed(moved, now);
+    }
+
     void configured() {
         incoming.values().forEach(peer -> peer.flows().requests().configured());
     }

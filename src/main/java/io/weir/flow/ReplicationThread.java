@@ -126,6 +126,11 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         enqueue(now -> exchange.addresses(current, now));
     }
 
+    /** Reports that the address hook has moved these addresses to this host. */
+    public void routed(Set<IpAddress> moved) {
+        enqueue(now -> exchange.routed(moved, now));
+    }
+
     /** Reports a configuration change. Peers are then asked to resend the flows whose targets were unknown here. */
     public void configured() {
         enqueue(_ -> exchange.configured());

@@ -16,6 +16,9 @@ import java.util.Set;
  * <p>A node that gains an address takes over the flows to that address. A node that loses an address sends TCP probes
  * to the endpoints of its idle flows. Their replies reach the new node, which then takes over the flows. The probes
  * also cover setups in which only a floating gateway address moves, and not the VIP itself.
+ *
+ * <p>In a cloud, the traffic moves seconds after the address. Until then, replies to probes reach the old node, which
+ * therefore keeps the flows or wins them back. So the new node repeats the takeover and the probes; see {@link #routed}.
  */
 final class VipMoves {
 
@@ -29,7 +32,7 @@ final class VipMoves {
     private final Shadows shadows;
     private final Set<IpAddress> gained = new HashSet<>();
     private Optional<Set<IpAddress>> addresses = Optional.empty();
-    private boolean hasLost;
+    private boolean needsProbes;
     private long changedAt;
 
     VipMoves(OwnFlows own, Shadows shadows) {
@@ -44,13 +47,21 @@ final class VipMoves {
         if (!before.equals(current)) {
             current.stream().filter(address -> !before.contains(address)).forEach(gained::add);
             gained.retainAll(current);
-            hasLost |= !current.containsAll(before);
+            needsProbes |= !current.containsAll(before);
             changedAt = now;
         }
     }
 
+    /** Records that the network has just started to route these addresses to this host. */
+    void routed(Set<IpAddress> moved, long now) {
+        gained.addAll(moved);
+        // Both nodes keep a flow if they saw its last packets at about the same time. A reply to a probe ends that tie.
+        needsProbes = true;
+        changedAt = now;
+    }
+
     void tick(long now) {
-        if ((gained.isEmpty() && !hasLost) || now - changedAt < DELAY.toNanos()) {
+        if ((gained.isEmpty() && !needsProbes) || now - changedAt < DELAY.toNanos()) {
             return;
         }
         if (!gained.isEmpty()) {
@@ -59,9 +70,9 @@ final class VipMoves {
             }
             gained.clear();
         }
-        if (hasLost) {
+        if (needsProbes) {
             own.probeIdle();
-            hasLost = false;
+            needsProbes = false;
         }
     }
 

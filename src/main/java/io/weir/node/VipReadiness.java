@@ -71,7 +71,11 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 HostAddresses::read,
                 this::nodeAddresses,
                 System.currentTimeMillis());
-        this.hook = new AddressHook(() -> node.status().desired().filter(_ -> !isStandby), owned, pinPath);
+        this.hook = new AddressHook(
+                () -> node.status().desired().filter(_ -> !isStandby),
+                owned,
+                pinPath,
+                moved -> node.clusterService.ifPresent(peers -> peers.addressesRouted(moved)));
         node.clusterService.ifPresent(peers -> peers.reportOutWhen(this::isOut));
         node.metrics().addBgp(announcer::status);
         node.outages()

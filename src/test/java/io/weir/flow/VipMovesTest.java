@@ -59,6 +59,30 @@ class VipMovesTest {
         assertThat(master.tables.probeRequests).isEqualTo(before + 1);
     }
 
+    @Test
+    void idle_connections_end_up_only_on_the_new_master_if_the_address_hook_moves_the_traffic_late() {
+        hasAddresses(master);
+        hasAddresses(backup, VIP);
+        nodes.run(VipMoves.DELAY.plus(MOMENT));
+        // Replies to probes still reach the old master. The first causes a tie, and the second wins its flow back.
+        master.packet(0);
+        nodes.run(Duration.ofSeconds(4));
+        master.packet(1);
+        nodes.run(Duration.ofSeconds(10));
+        assertThat(master.tables.own).containsOnlyKeys(SideBySide.key(0), SideBySide.key(1));
+        assertThat(backup.tables.own).containsOnlyKeys(SideBySide.key(0));
+
+        int before = backup.tables.probeRequests;
+        backup.exchange.routed(Set.of(VIP), nodes.now());
+        nodes.run(VipMoves.DELAY.plus(MOMENT));
+        assertThat(backup.tables.probeRequests).isEqualTo(before + 1);
+        backup.packet(0); // the reply to the probe
+        nodes.run(Duration.ofSeconds(20));
+        assertThat(master.tables.own).isEmpty();
+        assertThat(backup.tables.own).containsOnlyKeys(SideBySide.key(0), SideBySide.key(1));
+        assertThat(backup.tables.probeRequests).isEqualTo(before + 1);
+    }
+
     private void hasAddresses(SideBySide.Node node, IpAddress... addresses) {
         node.exchange.addresses(Set.of(addresses), nodes.now());
     }

@@ -13,7 +13,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +32,7 @@ public final class AddressHook {
     private final Supplier<Optional<Desired>> configuration;
     private final MasterAddresses owned;
     private final RoutedAddresses routed;
+    private final Consumer<Set<IpAddress>> onMoved;
     private Optional<Job> current = Optional.empty();
     private HookSchedule schedule = new HookSchedule(now());
     private volatile Optional<String> failure = Optional.empty();
@@ -47,8 +51,16 @@ public final class AddressHook {
         }
     }
 
-    /** @param configuration supplies the active configuration; empty while this node must not take addresses */
-    public AddressHook(Supplier<Optional<Desired>> configuration, MasterAddresses owned, Path pinPath) {
+    /**
+     * @param configuration supplies the active configuration; empty while this node must not take addresses
+     * @param onMoved called with the addresses once the hook confirms that it has moved them to this host
+     */
+    public AddressHook(
+            Supplier<Optional<Desired>> configuration,
+            MasterAddresses owned,
+            Path pinPath,
+            Consumer<Set<IpAddress>> onMoved) {
+        this.onMoved = onMoved;
         this.configuration = configuration;
         this.owned = owned;
         this.routed = new RoutedAddresses(pinPath);
@@ -77,7 +89,11 @@ public final class AddressHook {
         if (call.get() == Call.TAKE) {
             LOG.info("address hook {}: take {}", job.name(), job.addressesText());
         }
+        boolean verifiesTake = schedule.verifiesTake();
         boolean isSuccess = run(job, call.get());
+        if (isSuccess && verifiesTake) {
+            onMoved.accept(job.addresses().stream().map(IpAddress::parse).collect(Collectors.toUnmodifiableSet()));
+        }
         routed.write(isSuccess && call.get() == Call.STATUS ? job.addresses() : List.of());
         // The message omits the command's arguments, because they may be secret.
         failure = schedule.failure()

@@ -65,6 +65,11 @@ final class HookSchedule {
         return failure;
     }
 
+    /** Whether the next call is a {@code status} that verifies a {@code take}. */
+    boolean verifiesTake() {
+        return next == Call.STATUS && takes > 0;
+    }
+
     /** Records the result of the call that was due. {@code error} is empty if the hook exited with 0. */
     void ended(Optional<String> error, long now) {
         if (next == Call.TAKE) {

@@ -21,6 +21,7 @@ import io.weir.flow.ReplicationStatus;
 import io.weir.flow.ReplicationThread;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
+import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Plural;
 import io.weir.model.Settings;
@@ -34,6 +35,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -160,6 +162,11 @@ public final class ClusterService implements AutoCloseable {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
                 .filter(address -> !address.isLinkLocal())
                 .collect(Collectors.toUnmodifiableSet())));
+    }
+
+    /** Tells flow replication that the address hook has moved these addresses here, so their traffic now arrives. */
+    public void addressesRouted(Set<IpAddress> moved) {
+        flows.ifPresent(thread -> thread.routed(moved));
     }
 
     /** Returns a callback that tells replication about opened and closed flows; empty if replication is disabled. */
