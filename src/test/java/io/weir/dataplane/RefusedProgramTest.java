@@ -26,6 +26,7 @@ import io.weir.testing.KernelTest;
 import io.weir.testing.Namespaces;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -57,8 +58,8 @@ class RefusedProgramTest {
                 true,
                 false,
                 Optional.of("pci"));
-        try (BpfObjects objects =
-                LoadedObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000), Map.of())) {
+        try (BpfObjects objects = LoadedObjects.load(
+                new ObjectFiles(List.of("weir_xdp"), Map.of("weir_xdp", unchecked)), new Sizes(1000), Map.of())) {
             assertThat(ModeChoice.loaded(card, XdpMode.AUTO, ModeChoice.of(card, XdpMode.AUTO, false), objects))
                     .isEqualTo(new Attachment(
                             XdpMode.TC,
@@ -68,10 +69,10 @@ class RefusedProgramTest {
 
     @Test
     void explicit_xdp_mode_fails_with_the_verifier_error() throws Exception {
-        Map<String, byte[]> elf = new LinkedHashMap<>(StubPrograms.files().elf());
+        Map<String, byte[]> elf = new LinkedHashMap<>(StubPrograms.files().replacements());
         elf.put("weir_xdp", unchecked);
         var how = new LoadedPrograms.How(
-                new ObjectFiles(elf), TcHook.Kind.ofKernel(), Set.of(), Takeover.Steps.UNWATCHED);
+                new ObjectFiles(ObjectFiles.NAMES, elf), TcHook.Kind.ofKernel(), Set.of(), Takeover.Steps.UNWATCHED);
         Path pins = Path.of("/sys/fs/bpf/weirtest-rp-" + ProcessHandle.current().pid());
         try (Namespaces namespaces = new Namespaces("rp")) {
             NetworkNamespace.run(namespaces.make("lb"), () -> {

@@ -84,9 +84,7 @@ abstract class RefusingKernelCases {
      */
     private static void invalidate(Lab lab, String object, String program) throws IOException {
         Path objects = Files.createDirectories(lab.file("refused").resolve("bpf"));
-        Files.write(
-                objects.resolve(object + ".bpf.o"),
-                new BpfElf(ObjectFiles.shipped().elf().get(object)).withRefused(program));
+        Files.write(objects.resolve(object + ".bpf.o"), new BpfElf(ObjectFiles.read(object)).withRefused(program));
     }
 
     /**

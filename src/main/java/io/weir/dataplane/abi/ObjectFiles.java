@@ -4,20 +4,28 @@ import io.weir.engine.DataplaneException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The compiled BPF objects. {@code elf} holds the content of each object by name, in load order. */
-public record ObjectFiles(Map<String, byte[]> elf) {
+/**
+ * The compiled BPF objects. An object is read from the class path each time that it is needed, because together the
+ * objects would take 7 MB of the heap.
+ *
+ * @param names the objects' names, in load order
+ * @param replacements contents to use instead of the files on the class path, by name
+ */
+public record ObjectFiles(List<String> names, Map<String, byte[]> replacements) {
 
     public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
 
-    /** Reads this build's BPF objects from the class path. */
+    /** Returns this build's BPF objects. */
     public static ObjectFiles shipped() {
-        Map<String, byte[]> elf = new LinkedHashMap<>();
-        NAMES.forEach(name -> elf.put(name, read(name)));
-        return new ObjectFiles(elf);
+        return new ObjectFiles(NAMES, Map.of());
+    }
+
+    /** Returns the ELF file of one object. */
+    public byte[] elf(String name) {
+        return replacements.containsKey(name) ? replacements.get(name) : read(name);
     }
 
     public static byte[] read(String name) {

@@ -99,7 +99,7 @@ public final class BpfObjects implements AutoCloseable {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
-            files.elf().keySet().stream()
+            files.names().stream()
                     .filter(object -> !object.equals(HELLO_OBJECT))
                     .forEach(objects::createMaps);
             objects.alwaysNeeded().forEach(objects::preload);
@@ -120,7 +120,7 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     public List<String> alwaysNeeded() {
-        return files.elf().keySet().stream()
+        return files.names().stream()
                 .filter(object -> !ON_DEMAND.contains(object))
                 .flatMap(object -> programs(object).stream())
                 .filter(program -> !program.equals(EXPLAIN))
@@ -185,7 +185,7 @@ public final class BpfObjects implements AutoCloseable {
             throw new IllegalStateException("cannot load program " + name + ": the data path is closed");
         }
         return programs.computeIfAbsent(name, _ -> {
-            String object = files.elf().keySet().stream()
+            String object = files.names().stream()
                     .filter(candidate -> programs(candidate).contains(name))
                     .findFirst()
                     .orElseThrow(() -> new IllegalArgumentException("there is no program " + name));
@@ -212,7 +212,7 @@ public final class BpfObjects implements AutoCloseable {
     /** Creates any missing maps of a BPF object. The object's programs are loaded later. */
     private void createMaps(String object) {
         List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
-            Btf types = Btf.ofObject(Objects.requireNonNull(files.elf().get(object)));
+            Btf types = Btf.ofObject(files.elf(object));
             AbiCheck.require(object, types);
             return types.maps();
         });
@@ -233,7 +233,7 @@ public final class BpfObjects implements AutoCloseable {
      * {@code wanted} is loaded, or none if it is empty.
      */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {
-        byte[] elf = Objects.requireNonNull(files.elf().get(name));
+        byte[] elf = files.elf(name);
         try {
             return load(name, elf, wanted, extract);
         } catch (KernelException refused) {

@@ -2,7 +2,6 @@ package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.testing.Clang;
-import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -32,9 +31,6 @@ public final class StubPrograms {
     private StubPrograms() {}
 
     public static ObjectFiles files() {
-        Map<String, byte[]> elf = new LinkedHashMap<>(ObjectFiles.shipped().elf());
-        elf.put("weir_tc", STUBS);
-        elf.put("weir_xdp", STUBS);
-        return new ObjectFiles(elf);
+        return new ObjectFiles(ObjectFiles.NAMES, Map.of("weir_tc", STUBS, "weir_xdp", STUBS));
     }
 }

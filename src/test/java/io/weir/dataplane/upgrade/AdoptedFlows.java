@@ -45,7 +45,7 @@ public final class AdoptedFlows {
     /** Inserts flows into the flow table that is pinned in the directory {@code set}. */
     public static void put(Path set, List<EarlierFlow> flows) {
         Map<String, BpfMap> maps = MapSets.open(set);
-        ObjectFiles files = new ObjectFiles(Map.of("weir_order", ObjectFiles.read("weir_order")));
+        ObjectFiles files = new ObjectFiles(List.of("weir_order"), Map.of());
         try (BpfObjects objects = LoadedObjects.load(files, new Sizes(1), maps);
                 FlowCommands commands = new FlowCommands(objects)) {
             FlowCommands.Batch<EarlierFlow> batch =
