@@ -7,9 +7,9 @@
 
 can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) == bpf_fs ]]; }
 
-# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. Their subsets for a node and
-# for the other commands go to node.classes and commands.classes. If no node can run on this host, only "weir check" and "weir import" are
-# recorded.
+# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. It also writes a node's
+# classes to node.classes, and those of the other commands to commands.classes. If no node can run on this host, only "weir check" and
+# "weir import" are recorded.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
     # Restore the default handling of two signals that this shell may ignore. Under nohup it ignores SIGHUP, but a reload needs that signal.

@@ -81,7 +81,7 @@ for block in 1 2 3 4 5 6; do
     await "the pair still serves" serves
 done
 
-# The guide reboots the host between the two commands of its last block.
+# changes.md tells the reader to reboot the host between the two commands of its last block.
 await_command lb-1 "weir standby"
 kill_machine lb-1
 start lb-1

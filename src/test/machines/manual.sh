@@ -30,7 +30,7 @@ block() { awk -v fence="\`\`\`$2" -v n="$3" '/^```/ { inside = $0 == fence && ++
 # shellcheck disable=SC2016 # The backticks are Markdown.
 quoted() { grep -o '`[^`]*`' "docs/$1.md" | grep -F -- "$2" | sed -n '1s/`//gp' || fail "docs/$1.md has no command with '$2'"; }
 
-# Copies a block from standard input. A block for "each node in turn" is printed twice, so that lb-2 finishes before lb-1 begins.
+# Prints the block on standard input. A block for "each node in turn" is printed twice, so that lb-2 finishes before lb-1 begins.
 expand_turns() {
     local lines turns="# on each node in turn"
     lines=$(cat)

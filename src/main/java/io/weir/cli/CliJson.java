@@ -24,7 +24,7 @@ public final class CliJson {
     private static final JsonFactory PARSERS = new JsonFactory();
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    /** Creates the mapper on first use. That is slow, and a command that only prints text needs no mapper. */
+    /** Creates the mapper only on first use, because creating it is slow and text output does not need it. */
     private static final class Writing {
         static final ObjectMapper MAPPER = ViewJson.mapper(new JsonFactory())
                 .enable(SerializationFeature.INDENT_OUTPUT)

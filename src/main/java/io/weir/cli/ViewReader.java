@@ -105,7 +105,7 @@ public final class ViewReader {
         }
     }
 
-    /** Reads a record inside another one. Its type is inspected only when it occurs, because reflection is slow. */
+    /** Reads a nested record. Its class is inspected only on first use, because reflection is slow. */
     private record NestedReader(Class<?> view) implements Reader {
 
         @Override

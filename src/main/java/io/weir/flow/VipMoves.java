@@ -18,7 +18,8 @@ import java.util.Set;
  * also cover setups in which only a floating gateway address moves, and not the VIP itself.
  *
  * <p>In a cloud, the traffic moves seconds after the address. Until then, replies to probes reach the old node, which
- * therefore keeps the flows or wins them back. So the new node repeats the takeover and the probes; see {@link #routed}.
+ * therefore keeps the flows or takes them back. So once the traffic has moved, the new node repeats the takeover and
+ * sends its own probes; see {@link #routed}.
  */
 final class VipMoves {
 

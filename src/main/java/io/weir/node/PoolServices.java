@@ -35,7 +35,7 @@ final class PoolServices implements AutoCloseable {
     private long lastRound;
     private long minPauseMs;
 
-    /** Whether a proxy uses the persistence table, in the snapshot with {@link #examinedGeneration}. */
+    /** Whether a proxy uses the persistence table, as of the snapshot of {@link #examinedGeneration}. */
     private boolean isUsed;
 
     private long examinedGeneration = -1;

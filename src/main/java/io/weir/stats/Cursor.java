@@ -46,8 +46,8 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
 
     @Override
     public int compareTo(Cursor other) {
-        // Sorting calls this 20 times for each connection. The client's address or port almost always decides, so try
-        // them without further calls, which the C1 compiler would not inline.
+        // Sorting calls this about 20 times per connection. The client's address or port almost always decides, so
+        // compare them without further calls, which the C1 compiler would not inline.
         IpAddress address = client.address();
         IpAddress otherAddress = other.client.address();
         if (address.high() == otherAddress.high() && address.family() == otherAddress.family()) {

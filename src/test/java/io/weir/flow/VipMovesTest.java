@@ -64,7 +64,7 @@ class VipMovesTest {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // Replies to probes still reach the old master. The first causes a tie, and the second wins its flow back.
+        // Replies to probes still reach the old master. Both nodes then keep flow 0, and flow 1 moves back.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Lets the servers' firewalls admit only the health checks, until a node reports {@code connections_fail}. This happens
+ * Makes the servers' firewalls admit only health checks, until a node reports {@code connections_fail}. This happens
  * before the traffic begins, because a successful connection would delay the report by 30 seconds.
  */
 record ClosedFirewalls(Site site, Traffic traffic) {
@@ -48,9 +48,9 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     /**
-     * Weir sees no refusals in direct server return, and ignores them behind a port range. A circuit breaker takes the
-     * servers out of service, which is another problem. The firewall must also be able to tell clients from health
-     * checks, so the servers must be on other hosts, and the source address must not be the node's own.
+     * Weir sees no refusals in direct server return, and ignores them for a port range. A circuit breaker takes the
+     * servers out of service, so the node reports a different problem. The firewall must also distinguish clients from
+     * health checks, so the servers must be on other hosts, and the source address must not be the node's own.
      */
     private static boolean isReportable(Service service) {
         return Stream.of(Feature.DSR, Feature.PORT_RANGE, Feature.CIRCUIT_BREAKER, Feature.SERVERS_ON_NODES)

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /** Compares a node's final report of one rebalance with the configured weights and with the test's sockets. */
 record RebalanceResult(Configuration configuration, Service service, String proxy, JsonNode report) {
 
-    /** By the manual, a target is balanced if its connections differ from its share by at most this fraction. */
+    /** As in the manual, a target is balanced if its connections differ from its share by at most this fraction. */
     private static final double TOLERANCE = 0.05;
 
     /** Whether the node reports success, and every target has its share. */
@@ -69,7 +69,7 @@ record RebalanceResult(Configuration configuration, Service service, String prox
                                 <= target.path("planned").asInt());
     }
 
-    /** Whether this field of each server's targets is at least the number of the given connections to that server. */
+    /** Whether the report's counts in {@code field} cover at least the given connections, for each server. */
     private boolean includes(List<Connection> connections, String field) {
         return Service.SERVERS.stream()
                 .allMatch(server -> sum(targets().filter(target -> server(target) == server), field)

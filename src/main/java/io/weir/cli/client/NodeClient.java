@@ -83,7 +83,7 @@ public final class NodeClient {
         return new Pending(API + path);
     }
 
-    /** Sends a GET, and parses the response on another thread while it arrives. The result waits for that thread. */
+    /** Sends a GET, and parses the response on another thread as it arrives. The supplier waits for the result. */
     public <T> Supplier<T> getAsync(String path, CliJson.Parsing<T> parsing) {
         CompletableFuture<T> result = CompletableFuture.supplyAsync(
                 () -> frozenNodes.await(() -> parse(API + path, parsing), this::probeTimesOut, () -> frozen(false)),

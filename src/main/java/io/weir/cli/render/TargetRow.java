@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 /** One target of a proxy or route, with its health. */
 public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health) {
 
-    /** Identifies a target's counters. The methods are written by hand, because the generated ones start slowly. */
+    /** Identifies a target's counters. It overrides equals and hashCode, because a record's own are slow to link. */
     record Key(String proxyName, String targetId) {
         @Override
         public boolean equals(Object other) {

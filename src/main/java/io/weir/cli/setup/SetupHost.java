@@ -36,7 +36,7 @@ public final class SetupHost implements Network {
 
     static final String SERVICE_GROUP = "weir";
 
-    /** Long enough for two requests, which the kernel sends a second apart. */
+    /** Long enough for two ARP or neighbour discovery requests, which the kernel sends a second apart. */
     private static final Duration NEIGHBOUR_TIMEOUT = Duration.ofMillis(1500);
 
     @Override

@@ -57,7 +57,10 @@ public final class SetupUndo {
         planCommands();
     }
 
-    /** Finds the stored state that the restored configuration does not use. If that file is invalid, all state stays. */
+    /**
+     * Finds the stored state that the restored configuration does not use. If that configuration is invalid, only the
+     * VRRP roles can be stale.
+     */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");
         Optional<Desired> restored = record.copies()
@@ -73,7 +76,7 @@ public final class SetupUndo {
                 stale.addAll(files.services());
             }
         });
-        if (record.copies().containsKey(fileOf("keepalived"))) { // it reports its roles again when it starts
+        if (record.copies().containsKey(fileOf("keepalived"))) { // keepalived reports its roles again when it starts
             stale.add(files.roles());
         }
         return stale;

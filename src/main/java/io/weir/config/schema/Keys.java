@@ -103,7 +103,7 @@ public final class Keys<R> {
             }
         }
 
-        /** Only declarations use the result. Parsing skips the lambda, which is slow to create without C2. */
+        /** Wraps a getter's result in an Optional. Parsing calls no getters, so it gets a cheaper stub. */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }

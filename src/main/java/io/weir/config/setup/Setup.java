@@ -91,7 +91,7 @@ public final class Setup {
                 .filter(_ -> request.isPair() && !request.cloud().hasVmTimers() && network.isVirtualMachine());
     }
 
-    /** Warns about source addresses that are in use. In a cloud, the network may answer ARP for any address. */
+    /** Warns about source addresses in use. Sends no ARP request in a cloud, whose network may answer all of them. */
     public List<String> sourceWarnings() {
         return place.sources().keySet().stream()
                 .flatMap(source -> SourceWarnings.fixed(source, network)

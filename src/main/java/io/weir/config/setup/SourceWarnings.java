@@ -76,7 +76,7 @@ public final class SourceWarnings {
                         + source + " through " + held.interfaceName() + " of this host");
     }
 
-    /** Returns the warning for a source address that {@link Network#isTaken} by another host. */
+    /** Returns the warning for a source address that another host has; see {@link Network#isTaken}. */
     public static String taken(IpAddress source) {
         return "warning: another host already has the source address " + source
                 + ": name a free address with --source-address, unless that host is the peer and has it as Weir's source address";

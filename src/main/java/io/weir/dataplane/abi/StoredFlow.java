@@ -38,7 +38,7 @@ public final class StoredFlow {
         start = -WAYS.width();
     }
 
-    /** Moves to the record in an answer to {@code ORDER_READ}. Returns false if the flow was not found. */
+    /** Loads the record from an answer to {@code ORDER_READ}. Returns false if the flow was not found. */
     public boolean loadAnswer(byte[] answer) {
         System.arraycopy(answer, 0, bucket, 0, answer.length);
         start = 0;

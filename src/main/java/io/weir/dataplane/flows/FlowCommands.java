@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Sends commands that read or change single flows to a BPF program, and returns the results. Java does not write the flow table
- * directly, because packets change the table concurrently. Thread-safe.
+ * Sends commands that read or change single flows to a BPF program, and returns the results. Java does not write the
+ * flow table directly, because packets change the table concurrently. Thread-safe.
  */
 public final class FlowCommands implements AutoCloseable {
 

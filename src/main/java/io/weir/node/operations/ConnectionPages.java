@@ -161,7 +161,8 @@ final class ConnectionPages {
 
         private SortedCursors walk() {
             close();
-            // next() skips silent flows anyway. So if there is no filter and much room, the scan needs only the keys.
+            // Without a filter, the scan needs only the keys, because next() skips silent flows anyway. A small buffer
+            // is an exception: the keys of silent flows could fill it, which would force another scan.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

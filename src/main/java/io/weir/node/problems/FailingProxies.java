@@ -60,7 +60,8 @@ public final class FailingProxies {
 
     /**
      * @param opened the proxy's total of successful connections
-     * @param since when that total was first read, or the VIP left; connections that began earlier are ignored
+     * @param since when that total was first read, or {@link #AFTER_FAILOVER} after this host lost the VIP. Connections
+     *     that began earlier do not count as failures
      * @param reportFrom the earliest time for a report
      */
     private record Progress(long opened, Instant since, Instant reportFrom) {}
@@ -120,8 +121,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Without VRRP roles, a failover shows only as the loss of an address. The node then gets no more connections, so no
-     * success could end the problem.
+     * Without VRRP roles, a failover shows only as the loss of an address. The node then gets no more connections, so
+     * no successful connection could clear the problem.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =

@@ -139,7 +139,7 @@ final class StateFile {
     /** Writes the state if it has changed. After a failure the file is unchanged, and the next call retries. */
     void write(StoredState state) {
         if (written.filter(state::equals).isPresent() && exists()) {
-            written = Optional.of(state); // comparing the same instance again takes no time
+            written = Optional.of(state); // keep this instance, so that the next equals() can compare by identity
             return;
         }
         List<String> lines = new ArrayList<>(List.of(FIRST_LINE));

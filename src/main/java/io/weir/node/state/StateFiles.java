@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The stored files that would carry a node's past into a new configuration. The node's id is not among them, because
+ * The files whose stored state would override a new configuration. The node's id is not among them: if the id changed,
  * the peers would report the old id as a dead node. The files need not exist.
  *
- * @param revisions the revisions. The records of the running revision come first, because a node refuses to start if it
- *     finds a record without the revision
- * @param services what the node knows about its services: access lists, discovered targets, drains and standby
+ * @param revisions the stored configuration revisions. The files that name the running revision come first, because a
+ *     node refuses to start if they name a missing revision
+ * @param services the state of the node's services: access lists, discovered targets, drains and standby
  * @param roles the VRRP roles that keepalived last reported
  */
 public record StateFiles(List<Path> revisions, List<Path> services, Path roles) {

@@ -53,8 +53,8 @@ final class VipRoles {
         }
         String instance = words.group(2);
         if (reported.get() != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
-            // keepalived has started again, and reports all its instances now. Its file may have other ones than
-            // before.
+            // keepalived has restarted and now reports all its instances. Forget the old instances, because its
+            // configuration may have changed.
             VipRole known = roles.get(instance);
             restore(known == null ? Map.of() : Map.of(instance, known));
         }
