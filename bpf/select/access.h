@@ -5,7 +5,7 @@
 
 #include "packet/packet.h"
 
-/* The listener flags with which is_denied() can return true. Hot paths skip the call if none is set. */
+/* A mask of the listener flags that is_denied() checks. If none is set, the fast paths skip the call. */
 #define SERVICE_MAY_DENY SERVICE_ACCESS
 
 /*

@@ -129,7 +129,7 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
-    void undo_in_another_directory_than_etc_leaves_the_state_of_this_host_alone() throws IOException {
+    void undo_outside_etc_leaves_the_state_of_this_host_alone() throws IOException {
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

@@ -87,7 +87,7 @@ public final class Switchover {
                                 network.accepts(new Endpoint(other, Optional.empty(), Cluster.DEFAULT.bindPort())))
                         .isEmpty()) {
             throw CommandFailure.usage("--source-address: another host already has " + taken.getFirst()
-                    + ": name a free address. If a peer with Weir has it as its source address, first make TCP port "
+                    + ": name a free address. If the peer already uses the address as Weir's source address, make TCP port "
                     + Cluster.DEFAULT.bindPort() + " of the --peer reachable");
         }
         return taken.stream().map(SourceWarnings::taken).toList();

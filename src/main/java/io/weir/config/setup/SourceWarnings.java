@@ -79,7 +79,7 @@ public final class SourceWarnings {
     /** Returns the warning for a source address that another host has; see {@link Network#isTaken}. */
     public static String taken(IpAddress source) {
         return "warning: another host already has the source address " + source
-                + ": name a free address with --source-address, unless that host is the peer and has it as Weir's source address";
+                + ": name a free address with --source-address. Ignore this warning if the peer already uses the address as Weir's source address";
     }
 
     /** Warns if a pair's source address is one of this host's own. Floating addresses are added without a subnet. */

@@ -73,6 +73,9 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
 
     /** This assumes a little-endian CPU, which is true on all supported architectures. */
     private int leastSignificantByte(int index) {
+        if (width > Long.BYTES || (width & (width - 1)) != 0) {
+            throw new IllegalStateException(name + " is not a number");
+        }
         return place(index) + (bigEndian ? width - 1 : 0);
     }
 
