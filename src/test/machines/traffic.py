@@ -17,6 +17,7 @@ import asyncio
 import collections
 import contextlib
 import itertools
+import os
 import pathlib
 import sys
 import time
@@ -152,7 +153,10 @@ class Clients:
                 case ["allow-loss"]:
                     self.allows_loss = True
                 case ["end"]:
-                    return self.summary()
+                    # Exit at once. Before Python 3.12, wait_for() can swallow a cancellation, and asyncio.run() then never returns.
+                    status = self.summary()
+                    sys.stdout.flush()
+                    os._exit(status)
                 case _:
                     raise ValueError(f"unknown command: {line}")
         return 1
