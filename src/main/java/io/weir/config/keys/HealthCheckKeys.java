@@ -60,7 +60,7 @@ public final class HealthCheckKeys {
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.flag(),
-                        "`true` if the proxy sets `:proxy-protocol` and the check uses the service's port",
+                        "same as for client traffic. Network checks of a separate port default to `false`",
                         HealthCheck::proxyProtocol)
                 .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();

@@ -71,7 +71,8 @@ public final class SettingsKeys {
                 guards(keys.part(Settings::guards)),
                 control(keys.part(Settings::control)));
         return Optional.of(settings.withSourceAddresses(keys.key(
-                                "source-addresses", "default source addresses for full NAT. DSR tunnels ignore them")
+                                "source-addresses",
+                                "default source addresses for full NAT. This global default does not apply to DSR tunnels")
                         .maybe(ProxyKeys.SOURCE_ADDRESSES, "`:auto`", all -> CommonKinds.some(all.sourceAddresses()))
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key("source-networks", "source prefixes for full NAT with BGP")
