@@ -72,7 +72,7 @@ create_user_and_key() {
 
 # The Debian package uses deb-systemd-helper instead of the next two functions.
 enable_service() {
-    unit_is_overridden || systemctl --quiet --no-reload enable weir.service ||
+    unit_is_overridden || is_masked || systemctl --quiet --no-reload enable weir.service ||
         echo "weir: the service will not start at boot: fix the error above, then run 'systemctl enable weir'" >&2
 }
 
@@ -98,6 +98,8 @@ activate_service() {
     state=$(systemctl is-active weir.service || true)
     if [ -d "$previous" ]; then
         try_new_version
+    elif is_masked; then
+        echo "weir: the service was not started, because it is masked: run 'systemctl unmask weir; systemctl enable --now weir'" >&2
     elif would_interrupt_traffic; then
         echo "weir: the service was not started, because it would interrupt this host's traffic: /etc/weir/weir.edn has no proxy, so" \
             "$(config_advice). Then run 'systemctl start weir'" >&2

@@ -180,3 +180,11 @@ left=$(lb find / -xdev \( -path /proc -o -path /sys -o -path /shared \) -prune -
     lb ip -o link | grep weir- || true)
 [[ -z $left ]] || fail "left after the purge: $left"
 say "purged: nothing is left"
+
+# Operators mask a service before they install it, so that it does not start with the packaged configuration.
+lb systemctl --quiet mask weir
+lb dpkg -i /shared/weir.deb >"$SHARED/log" 2>&1 || fail "install with a masked service: $(tail -n 5 "$SHARED/log")"
+grep "unmask" "$SHARED/log" || fail "the installation does not say how to start a masked service: $(tail -n 5 "$SHARED/log")"
+[[ $(lb systemctl is-enabled weir) == masked ]] || fail "the installation has removed the operator's mask"
+lb sh -ec 'systemctl unmask weir; systemctl enable --now weir' >"$SHARED/log" 2>&1 || fail "unmask: $(tail -n 5 "$SHARED/log")"
+say "installed with a masked service, which starts once it is unmasked"
