@@ -250,7 +250,8 @@ final class SetupCommand extends Subcommand {
         refuseIf(shared && peers.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");
         refuseIf(
                 hasOptionsOtherThan("from|peer|shared|source-address") || peers.size() > 1,
-                "--from takes the services from its file, and accepts only one --peer, --shared and --source-address: leave the other options out");
+                "--from takes the services from its file and keeps the VRRP settings of keepalived.conf. It accepts only"
+                        + " --shared, --source-address and one --peer, or --join with a token: leave the other options out");
         Switchover switchover = new Switchover(services(), Switchover.readIntact(services(), file, out()), etc);
         Optional<IpAddress> peer =
                 SetupQuestions.addresses("--peer", peers).stream().findFirst();
