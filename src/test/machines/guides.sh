@@ -4,7 +4,7 @@
 #
 #   guides.sh [--all] PACKAGE [SUITE]     PACKAGE is the .deb that ./weir package builds; SUITE is bookworm or trixie
 #
-# Some guides need other machines, and have their own scripts. --all runs those scripts too, which takes about an hour, and then fails if
+# Some guides need other machines, and have their own scripts. --all runs those scripts too, three at a time, and then fails if
 # any sh block in docs/ was not run. The .rpm, the tarball and the image must be in the directory of PACKAGE.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
@@ -18,7 +18,8 @@ ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktem
 . src/test/machines/manual.sh
 # shellcheck source=src/test/machines/faults.sh
 . src/test/machines/faults.sh
-trap 'clean_up; rm -rf "$SHARED"' EXIT
+groups=() # the process ids of the groups of scripts that --all runs in the background
+trap 'clean_up; ((${#groups[@]} == 0)) || wait "${groups[@]}"; rm -rf "$SHARED"' EXIT
 
 # The sh blocks that other scripts run, as "PAGE N". Without --all, these blocks are not required.
 ELSEWHERE='^(automation|clouds|containers|install|kubernetes|moving-a-pair) |^upgrading 2$'
@@ -31,32 +32,50 @@ sibling_package() {
     return 2
 }
 
-# Runs another script of this directory. A failure is only recorded, so that one run reports all failures.
-failed=()
+# Runs another script of this directory, and prints its output when it ends. A failure is only recorded, so that one run reports all failures.
 run_script() {
-    echo "== $*"
-    FOLLOWED=$FOLLOWED "src/test/machines/$1" "${@:2}" || failed+=("$*")
+    local output status=0 started=$SECONDS
+    output=$(mktemp -p "$SHARED")
+    FOLLOWED=$FOLLOWED "src/test/machines/$1" "${@:2}" >"$output" 2>&1 </dev/null || status=$?
+    printf '== %s: exit %d after %d s\n%s\n' "$*" "$status" $((SECONDS - started)) "$(<"$output")"
+    ((status == 0)) || echo "FAILED: $*" >>"$SHARED/failed"
 }
 
-run_other_scripts() {
-    run_script downgrade.sh "$PACKAGE" "$SUITE"
-    run_script migration.sh "$PACKAGE" "$SUITE"
+# Runs a group of scripts in the background. The group has its own machines and root file system, because scripts install packages there.
+in_background() {
+    RUN_NAME=$1-$RUN_NAME ROOT_OF_MACHINES=$ROOT_OF_MACHINES-$1 "$1" &
+    groups+=($!)
+}
+
+installation() {
+    run_script ansible.sh "$PACKAGE" "$SUITE"
     run_script formats.sh "$PACKAGE" "$RPM" "$TARBALL" "$SUITE"
     ROOT_OF_MACHINES='' run_script container.sh "$IMAGE" # Podman needs its own root file system, with Debian 13
+    run_script package.sh "$PACKAGE" "$SUITE" # runs apt remove and --allow-downgrades from the guides' prose
+}
+
+platforms() {
     run_script kubernetes.sh "$PACKAGE" "$SUITE"
     run_script cloud.sh "$PACKAGE" aws "$SUITE"
     run_script cloud.sh "$PACKAGE" hetzner "$SUITE"
-    run_script ansible.sh "$PACKAGE" "$SUITE"
-    # These scripts run commands from the guides' prose: apt remove, --allow-downgrades, a copied keyring, --gateway and weir backend.
-    run_script package.sh "$PACKAGE" "$SUITE"
-    run_script pair.sh "$PACKAGE" "$SUITE"
-    run_script pair.sh --one-card dsr "$PACKAGE" "$SUITE"
+    run_script pair.sh "$PACKAGE" "$SUITE" # runs --gateway and the copy of the keyring from the guides' prose
+    run_script pair.sh --one-card dsr "$PACKAGE" "$SUITE" # runs weir backend
+    run_script downgrade.sh "$PACKAGE" "$SUITE"
+}
+
+procedures() {
+    run_script migration.sh "$PACKAGE" "$SUITE"
+    run_script migration-variants.sh "$PACKAGE" "$SUITE"
+    run_script special-cases.sh "$PACKAGE" "$SUITE"
 }
 
 if [[ $all ]]; then
     RPM=$(sibling_package "weir-*.$(uname -m).rpm")
     TARBALL=$(sibling_package "weir-*-$(dpkg --print-architecture).tar.gz")
     IMAGE=$(sibling_package "weir-*-$(dpkg --print-architecture).oci.tar")
+    released_package dce33878 >/dev/null # two groups need this package, and must not build it at the same time
+    in_background installation
+    in_background platforms
 fi
 
 clean_up
@@ -169,6 +188,12 @@ for block in 1 2 3; do
 done
 
 clean_up
-[[ -z $all ]] || run_other_scripts
-((${#failed[@]} == 0)) || { printf 'FAILED: %s\n' "${failed[@]}" >&2 && exit 1; }
-if [[ $all ]]; then all_blocks '*'; else all_blocks '*' | grep -vE "$ELSEWHERE"; fi | expect_followed
+if [[ $all ]]; then
+    procedures
+    wait "${groups[@]}"
+    groups=()
+    [[ ! -e $SHARED/failed ]] || { cat "$SHARED/failed" >&2 && exit 1; }
+    all_blocks '*' | expect_followed
+else
+    all_blocks '*' | grep -vE "$ELSEWHERE" | expect_followed
+fi

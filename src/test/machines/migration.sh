@@ -180,7 +180,7 @@ wait "$clients"
 
 step "switch a host again"
 follow moving-a-pair 1
-! grep 'stored revisions' "$OUTPUT" || fail "the new setup finds the old revisions"
+type_on lb-2 "test ! -e /var/lib/weir/revisions || ! grep -rq shop /var/lib/weir/revisions"
 follow moving-a-pair 2
 type_on lb-2 "weir history current | grep database && ! weir history current | grep shop"
 type_on lb-2 "grep -rq shop /var/lib/weir/revisions.old"
