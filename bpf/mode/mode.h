@@ -16,7 +16,7 @@
  * 1. Add the mode to enum flow_mode in abi/flow.h.
  * 2. Write the mode's file in this folder. A rewrite can change both the source and the destination.
  * 3. Call that file from the three headers below, and choose the mode in mode_choose(). A proxy's choice arrives as a
- *    flag of struct service; see "Add a proxy key" in CONTRIBUTING.md.
+ *    flag of struct service; see "Add a proxy key" in docs/architecture.md.
  * 4. Carry the mode in struct event and struct flow_order, so that peers and the next version get it with the flow.
  * 5. Check mode_has_plain_handshake(), which decides whether fast_handshake.h handles the mode's handshakes.
  */

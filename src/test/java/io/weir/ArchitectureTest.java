@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The dependencies between packages, as {@code CONTRIBUTING.md} describes them. */
+/** The dependencies between packages, as {@code docs/architecture.md} describes them. */
 class ArchitectureTest {
 
     /** Maps each top-level package to the packages that it may use. The highest layer comes first. */

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ManualTest {
 
     private static final Pattern LINK = Pattern.compile("]\\(([^)#\\s]*)(?:#([^)\\s]+))?\\)");
-    private static final Pattern CLASS = Pattern.compile("`(?!target/)((?:[a-z]+/)+[A-Z]\\w+)`");
+    private static final Pattern CLASS = Pattern.compile("`((?:[a-z]+/)+[A-Z]\\w+)`");
     private static final Pattern HEADER = Pattern.compile("`(?:bpf/)?([\\w/]+\\.(?:h|bpf\\.c))`");
     private static final Pattern C_COMMENT = Pattern.compile("(?s)/\\*.*?\\*/");
     private static final Pattern FILE_IN_COMMENT =
@@ -63,10 +63,8 @@ final class ManualTest {
     }
 
     @Test
-    void all_files_mentioned_in_the_pages_for_developers_exist() throws IOException {
-        String architecture = text(Path.of("docs/architecture.md"))
-                + text(Path.of("bpf/README.md"))
-                + text(Path.of("CONTRIBUTING.md"));
+    void all_files_mentioned_in_the_architecture_page_exist() throws IOException {
+        String architecture = text(Path.of("docs/architecture.md")) + text(Path.of("bpf/README.md"));
         List<Path> files = Stream.concat(
                         CLASS.matcher(architecture)
                                 .results()

@@ -17,8 +17,6 @@ import java.util.TreeSet;
  * Divides the health checks among the nodes, if the configuration limits how many nodes check each target. Only nodes
  * with the same targets, checks and limit divide the work among themselves. A node whose configuration differs runs all
  * of its checks itself.
- *
- * <p>If a node fails, the survivors take over its checks. A target's health stays unchanged until the next check.
  */
 final class CheckAssignment {
 
