@@ -30,7 +30,7 @@ final class ManualTest {
 
     private static Stream<Path> pages() throws IOException {
         return Stream.concat(
-                Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "bpf/README.md")
+                Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "bpf/README.md", "bpf/COST.md")
                         .map(Path::of),
                 Files.list(Path.of("docs")).filter(file -> file.toString().endsWith(".md")));
     }
