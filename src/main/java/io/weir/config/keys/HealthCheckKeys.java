@@ -60,7 +60,7 @@ public final class HealthCheckKeys {
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.flag(),
-                        "same as for client traffic. Network checks of a separate port default to `false`",
+                        "follows the proxy's setting, unless the check connects to its own `:port`",
                         HealthCheck::proxyProtocol)
                 .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();

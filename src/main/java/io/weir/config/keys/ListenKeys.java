@@ -101,7 +101,7 @@ public final class ListenKeys {
                         "address", "virtual IP address (VIP), or `:local` for all of this host's own addresses")
                 .maybe(
                         ADDRESS,
-                        "`:local`. With `:interfaces`, the default is any address",
+                        "`:local`, except in a wildcard listener",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
         Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(

@@ -109,7 +109,7 @@ public final class ProxyKeys {
                 ProxyOption.HELLO_TIMEOUT);
         options.oneOf(
                 "when-no-name",
-                "what happens without a readable TLS ClientHello: use the default target, or reset the client",
+                "how to treat a client that sends no readable TLS ClientHello. `:default` uses the default target, and `:reject` resets the client",
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
                         "session-persistence", "keep each client on one target: `true` or a PERSISTENCE map")
