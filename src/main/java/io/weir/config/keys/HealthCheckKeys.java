@@ -60,7 +60,7 @@ public final class HealthCheckKeys {
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.flag(),
-                        "follows the proxy's setting, unless the check connects to its own `:port`",
+                        "same as the proxy, but `false` if the check connects to a separate port",
                         HealthCheck::proxyProtocol)
                 .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();
