@@ -129,6 +129,24 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
+    void undo_warns_if_it_leaves_a_keepalived_configuration_that_tracks_weir() throws IOException {
+        String advice = "systemctl disable --now keepalived";
+        switchOver();
+        String ofPeer = Files.readString(keepalived);
+        assertThat(setup("--undo")).isZero();
+        assertThat(setup("--vip", "192.0.2.80", "--target", "192.0.2.21:80")).isZero();
+        assertThat(setup("--undo", "--dry-run")).isZero();
+        Files.delete(keepalived);
+        assertThat(setup("--undo", "--dry-run")).isZero();
+        assertThat(out.toString()).doesNotContain(advice);
+
+        write("keepalived/keepalived.conf", ofPeer);
+
+        assertThat(setup("--undo")).isZero();
+        assertThat(out.toString()).contains(advice);
+    }
+
+    @Test
     void undo_outside_etc_leaves_the_state_of_this_host_alone() throws IOException {
         switchOver();
         Path revision = write("state/revisions/1", "past");

@@ -7,8 +7,10 @@ import io.weir.cli.ExitCode;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
 import io.weir.node.state.StateFiles;
+import io.weir.node.vip.KeepalivedFile;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -153,7 +155,22 @@ public final class SetupUndo {
         if (record.program().equals(Optional.of("nginx"))) {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
+        Path keepalived = fileOf("keepalived");
+        // weir-ready also succeeds on a node without proxies, so keepalived would keep VIPs that nothing serves.
+        if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
+            lines.add("warning: setup did not write " + keepalived
+                    + ", so this host can still take the VIPs after the undo."
+                    + " Unless the restored configuration serves them, run: systemctl disable --now keepalived");
+        }
         return lines;
+    }
+
+    private static boolean tracksWeir(Path keepalived) {
+        try {
+            return new KeepalivedFile(keepalived).tracksReadiness();
+        } catch (UncheckedIOException unreadable) {
+            return false; // a missing or invalid file must not prevent the undo
+        }
     }
 
     /**
