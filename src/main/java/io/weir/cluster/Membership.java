@@ -272,6 +272,11 @@ public final class Membership implements AutoCloseable {
         return search.alone(links);
     }
 
+    /** Returns the addresses that may have a node that is not a member yet: they accept connections, or are untried. */
+    public List<PeerAddress> joining() {
+        return search.joining(links);
+    }
+
     private void seen(Sighting sighting) {
         change((roster, now) -> roster.seen(sighting, now));
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The addresses at which this node looks for peers: the seeds, and the addresses of former peers. The addresses are
@@ -43,6 +44,11 @@ final class MissingPeers {
         return seeds.stream()
                 .filter(address -> !address.equals(self) && !forgottenSeeds.contains(address))
                 .toList();
+    }
+
+    /** Returns the seeds that should answer, and the addresses of the other nodes that have completed a handshake. */
+    synchronized List<PeerAddress> expected() {
+        return Stream.concat(seeds().stream(), met.stream()).toList();
     }
 
     /** Forgets a removed peer's addresses. A seed address is still tried, in case a new node takes it over. */

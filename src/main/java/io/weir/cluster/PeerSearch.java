@@ -53,6 +53,13 @@ final class PeerSearch {
         return missing.next(there -> aliases.leadsToMember(there, System.nanoTime()));
     }
 
+    List<PeerAddress> joining(Links links) {
+        return missing.expected().stream()
+                .filter(there -> !aliases.leadsToMember(there, System.nanoTime()))
+                .filter(there -> !links.isUnavailable(there, LinkKind.CONTROL))
+                .toList();
+    }
+
     Optional<String> alone(Links links) {
         return Optional.of(missing.seeds().stream()
                         .map(seed -> seed + " ("

@@ -249,6 +249,12 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::isReady);
     }
 
+    /** Whether this node has fetched the peer's target state. False for a peer that has only just joined. */
+    public boolean isInSync(NodeId peer) {
+        return locked(() -> exchange.peers().contains(peer)
+                && !exchange.unsynchronizedPeers().contains(peer));
+    }
+
     /** Returns the peers that still need a state sync, because they are new or {@link #exchangeWithAll} was called. */
     public Set<NodeId> unsynchronizedPeers() {
         return locked(exchange::unsynchronizedPeers);

@@ -12,9 +12,13 @@ import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.engine.Scheduler;
 import io.weir.lab.Await;
+import io.weir.model.Cluster.Seed;
 import io.weir.model.NodeId;
 import io.weir.model.Subscription;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
@@ -57,6 +61,25 @@ class MembershipTest {
             assertThat(events.take(10)).contains(new Left(Fabric.name(2)));
             fabric.start(2);
             measured("it is back again", () -> fabric.agree(1, 2, 3));
+        }
+    }
+
+    @Test
+    void a_node_does_not_wait_for_seeds_that_refuse_connections_are_silent_or_have_other_keys() throws IOException {
+        try (Fabric fabric = new Fabric(2);
+                ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                // Two connections fill the backlog, so the kernel drops further SYNs.
+                Socket _ = new Socket(silent.getInetAddress(), silent.getLocalPort());
+                Socket _ = new Socket(silent.getInetAddress(), silent.getLocalPort())) {
+            PeerAddress stranger =
+                    fabric.start(2, Fabric.name(2), OTHER_KEYS, Fabric.QUICK).address();
+            Membership node = fabric.start(1);
+            node.seeds(List.of(
+                    new Seed(stranger.host(), stranger.port()),
+                    new Seed(stranger.host(), stranger.port() + 1),
+                    new Seed(silent.getInetAddress().getHostAddress(), silent.getLocalPort())));
+            assertThat(node.joining()).isNotEmpty();
+            Await.until("no seed is awaited", () -> node.joining().isEmpty());
         }
     }
 

@@ -26,8 +26,11 @@ record Dialer(IpAddress bind, LinkContext context) {
         return callee.text(context.handler());
     }
 
-    /** @throws IOException if the peer cannot be reached or fails the handshake. A failed handshake is counted */
-    DialedConnection dial(DialTarget callee, LinkKind kind) throws IOException {
+    /**
+     * @param onAccepted called when the TCP connection is established, before the handshake
+     * @throws IOException if the peer cannot be reached or fails the handshake. A failed handshake is counted
+     */
+    DialedConnection dial(DialTarget callee, LinkKind kind, Runnable onAccepted) throws IOException {
         PeerAddress address = callee.address();
         InetSocketAddress remote = address.resolve();
         if (remote.isUnresolved()) {
@@ -42,6 +45,7 @@ record Dialer(IpAddress bind, LinkContext context) {
                 channel.bind(new InetSocketAddress(bind.toInetAddress(), 0));
             }
             channel.socket().connect(remote, HANDSHAKE_TIMEOUT_MILLIS);
+            onAccepted.run();
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             Session session = context.handshake(List.of())
                     .call(
@@ -66,6 +70,12 @@ record Dialer(IpAddress bind, LinkContext context) {
         } finally {
             deadline.cancel(false);
         }
+    }
+
+    /** Whether one side rejected the other in the handshake. A handshake that was too slow is not a rejection. */
+    static boolean isRejection(IOException failed) {
+        return failed instanceof DeclinedLinkException
+                || (failed instanceof RefusedLinkException refused && refused.refusal() != LinkRefusal.TRUNCATED);
     }
 
     static String why(IOException failed) {

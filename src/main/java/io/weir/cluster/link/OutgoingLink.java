@@ -6,6 +6,7 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,7 @@ public final class OutgoingLink implements AutoCloseable {
     private volatile Optional<DialedConnection> current = Optional.empty();
     private volatile long usedNanos = System.nanoTime();
     private volatile Optional<String> failure = Optional.empty();
+    private volatile boolean unavailable;
     private UUID boot = new UUID(0, 0);
 
     /**
@@ -95,6 +97,11 @@ public final class OutgoingLink implements AutoCloseable {
     /** Returns why the last connection failed or broke. Empty if the link is up or has never tried to connect. */
     Optional<String> failure() {
         return failure;
+    }
+
+    /** Whether the last attempt got no TCP connection, or was rejected in the handshake. */
+    boolean isUnavailable() {
+        return unavailable;
     }
 
     boolean isIdle(long millis) {
@@ -147,10 +154,15 @@ public final class OutgoingLink implements AutoCloseable {
      */
     private boolean connect() throws InterruptedException {
         boolean connected = false;
+        AtomicBoolean accepted = new AtomicBoolean();
+        Runnable onAccepted = () -> {
+            accepted.set(true);
+            unavailable = false;
+        };
         try {
             do {
                 reconnecting = false;
-                try (DialedConnection outgoing = dialer.dial(callee, kind)) {
+                try (DialedConnection outgoing = dialer.dial(callee, kind, onAccepted)) {
                     current = Optional.of(outgoing);
                     failure = Optional.empty();
                     connected = true;
@@ -162,6 +174,7 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String why = Dialer.why(broken);
                 failure = Optional.of(why);
+                unavailable = !accepted.get() || Dialer.isRejection(broken);
                 listener.failed(why);
             }
         } finally {

@@ -8,6 +8,7 @@ import io.weir.api.SyncResult;
 import io.weir.cluster.Member;
 import io.weir.cluster.Membership;
 import io.weir.cluster.link.LinkRefusal;
+import io.weir.cluster.link.PeerAddress;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.dataplane.abi.Reason;
 import io.weir.engine.Notice.MemberNotice;
@@ -21,7 +22,9 @@ import io.weir.model.Subscription;
 import io.weir.policy.Decision;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.DataPathCounts.Verdict;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -91,6 +94,12 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     @Override
     public SyncResult synchronise() {
         long deadline = System.nanoTime() + SyncResult.PATIENCE.toNanos();
+        if (!await(() -> joining().isEmpty(), deadline)) {
+            throw new RefusedException(
+                    RefusedException.Reason.NOT_NOW,
+                    "not in sync after " + SyncResult.PATIENCE.toSeconds() + " s, because no node has joined from "
+                            + joining() + ": check the load and the log of that node, and try again");
+        }
         Set<NodeId> peers = service.membership().peers();
         service.facts().exchangeWithAll();
         CompletableFuture<Void> compared = service.compareFlows();
@@ -100,20 +109,31 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 : SyncResult.of(peers, service.membership().peers(), _ -> true);
     }
 
-    /** Reports which peers are in sync. Reads the member list last, to omit any peer that dies meanwhile. */
-    private SyncResult syncResult(Set<NodeId> asked) {
-        Set<NodeId> unsynchronized = service.facts().unsynchronizedPeers();
-        ReplicationStatus flows = service.replication();
-        return SyncResult.of(
-                asked, service.membership().peers(), peer -> unsynchronized.contains(peer) || !flows.isInSync(peer));
+    /** Returns the addresses of nodes that are still joining. Omits dead members, which are reported as dead instead. */
+    private List<PeerAddress> joining() {
+        List<PeerAddress> joining = new ArrayList<>(service.membership().joining());
+        service.membership().members().stream()
+                .filter(member -> member.state() == Member.State.DEAD)
+                .forEach(dead -> joining.remove(dead.address()));
+        return joining;
     }
 
-    private static void await(BooleanSupplier condition, long deadline) {
+    /** Reports which peers are in sync. Reads the member list last, to omit any peer that dies meanwhile. */
+    private SyncResult syncResult(Set<NodeId> asked) {
+        Set<NodeId> withFacts = asked.stream().filter(service.facts()::isInSync).collect(Collectors.toSet());
+        ReplicationStatus flows = service.replication();
+        return SyncResult.of(
+                asked, service.membership().peers(), peer -> !withFacts.contains(peer) || !flows.isInSync(peer));
+    }
+
+    /** Returns false if the deadline has passed. */
+    private static boolean await(BooleanSupplier condition, long deadline) {
         Interrupts.await(() -> {
             while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {
                 Thread.sleep(POLL_MILLIS);
             }
         });
+        return System.nanoTime() - deadline < 0;
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.weir.cluster.SharedFacts;
 import io.weir.cluster.link.Identity.Standing;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkSecurity;
+import io.weir.cluster.link.PeerAddress;
 import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.engine.Notice.MemberChange;
@@ -293,7 +294,12 @@ public final class ClusterService implements AutoCloseable {
     }
 
     private Optional<String> missing() {
-        if (!facts.isReady()) {
+        // Check this before reading the members, or a node that joins between the two steps would be missed.
+        List<PeerAddress> joining = membership.joining();
+        if (facts.isReady() && !joining.isEmpty()) {
+            return Optional.of("the node at " + joining.getFirst() + " has not joined yet");
+        }
+        if (!facts.isReady() || !membership.peers().stream().allMatch(facts::isInSync)) {
             return Optional.of("the target state of the peers is not synchronised yet");
         }
         Optional<String> unfetched = revisions.get();

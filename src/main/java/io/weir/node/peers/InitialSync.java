@@ -26,7 +26,10 @@ public final class InitialSync {
     private final Supplier<Optional<String>> exclusion;
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
-    private long progressSeen;
+
+    /** Starts below zero, so that the timeout begins with the first poll and excludes the loading of the data path. */
+    private long progressSeen = -1;
+
     private long progressAt;
     private boolean done;
 
@@ -48,7 +51,6 @@ public final class InitialSync {
         this.exclusion = exclusion;
         this.missing = missing;
         this.progress = progress;
-        this.progressAt = nanos.getAsLong();
     }
 
     /** Describes what the node is still waiting for; empty once the node is ready. */

@@ -2,15 +2,25 @@ package io.weir.node.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.api.SyncResult;
+import io.weir.cluster.facts.LocalChecks;
+import io.weir.engine.image.CountedFlows;
+import io.weir.engine.image.TargetCounters;
+import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.lab.Await;
 import io.weir.model.Cluster;
 import io.weir.model.Cluster.Seed;
 import io.weir.model.ControlPlane;
 import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
 import io.weir.model.Settings;
+import io.weir.testing.FakeCounts;
+import io.weir.testing.MemoryDataplane;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -32,8 +42,8 @@ class ClusterServiceTest {
 
     @Test
     void a_node_with_a_duplicate_name_is_not_ready_and_reports_why() {
-        try (ClusterService one = node(1);
-                ClusterService other = node(2)) {
+        try (ClusterService one = node(1, "lb");
+                ClusterService other = node(2, "lb")) {
             one.membership().start();
             other.membership().start();
             // If two nodes have the same name, the cluster normally excludes the younger node. These two start almost
@@ -48,14 +58,41 @@ class ClusterServiceTest {
         }
     }
 
+    @Test
+    void readiness_and_the_sync_command_wait_for_a_seed_that_accepts_connections_but_answers_late() {
+        // Until the slow node starts, the kernel accepts connections to its port, but no handshake gets an answer.
+        try (Engine engine = engine();
+                ClusterService joining = node(1, "lb-1");
+                ClusterService slow = node(2, "lb-2")) {
+            start(joining, engine);
+            Await.until("the timeout for finding peers has expired", joining.facts()::isReady);
+            assertThat(joining.behind()).hasValue("the node at " + net + "2:" + PORT + " has not joined yet");
+
+            CompletableFuture<SyncResult> sync = CompletableFuture.supplyAsync(
+                    new ClusterControl(joining, engine, new FakeCounts())::synchronise, Thread::startVirtualThread);
+            start(slow, engine);
+            assertThat(sync.join().agreed()).containsExactly(new NodeId("lb-2"));
+            Await.until("the node is ready", () -> joining.behind().isEmpty());
+        }
+    }
+
+    private static Engine engine() {
+        return new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0L, TargetCounters.NONE, Outbox.NONE).start();
+    }
+
+    private static void start(ClusterService node, Engine engine) {
+        node.facts().start(node.membership(), engine, LocalChecks.NONE);
+        node.membership().start();
+    }
+
     private static Stream<ClusterService> excluded(ClusterService... nodes) {
         return Stream.of(nodes).filter(node -> node.exclusion().isPresent());
     }
 
-    private ClusterService node(int last) {
+    private ClusterService node(int last, String name) {
         Cluster cluster = new Cluster(
                 true,
-                Optional.of("lb"),
+                Optional.of(name),
                 IpAddress.parse(net + last),
                 PORT,
                 Optional.empty(),

@@ -27,8 +27,16 @@ class InitialSyncTest {
     }
 
     @Test
+    void the_time_that_a_node_needs_to_load_its_data_path_does_not_count_as_a_stalled_sync() {
+        InitialSync sync = started(false);
+        now += InitialSync.STALL_TIMEOUT.toNanos();
+        assertThat(sync.behind()).isPresent();
+    }
+
+    @Test
     void a_node_becomes_ready_after_a_timeout_if_its_initial_sync_stalls() {
         InitialSync sync = started(false);
+        assertThat(sync.behind()).isPresent();
         now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
         assertThat(sync.behind()).isPresent();
         now++;
