@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Downgrades a pair to release 0.1.0 and upgrades it again, with the sh blocks of docs/upgrading.md. One download must survive both changes.
-# The first run builds the package of that release.
+# Then downgrades a single node. The first run builds the package of that release.
 #
 #   downgrade.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 set -euo pipefail
@@ -49,7 +49,8 @@ RELEASE=$(released_package dce33878)
 clean_up
 office "$PACKAGE"
 # Answer dpkg's question about weir.edn as the guide advises.
-type_on "lb-1 lb-2" "echo 'Dpkg::Options { --force-confold; };' >/etc/apt/apt.conf.d/keep-configuration"
+KEEP_CONFIGURATION="echo 'Dpkg::Options { --force-confold; };' >/etc/apt/apt.conf.d/keep-configuration"
+type_on "lb-1 lb-2" "$KEEP_CONFIGURATION"
 follow getting-started 2
 EDIT="sed -i s/8080/80/" type_on lb-1 "sudo weir edit" # download.sh watches the servers' port 80
 await "the pair serves" serves
@@ -66,3 +67,16 @@ rm "$SHARED/home/${RELEASE##*/}"
 follow upgrading 1
 expect_pair_runs "$PACKAGE"
 downloaded "the pair was downgraded, and upgraded again"
+
+# A single node skips the standby, keepalived and sync commands.
+cut lb-2
+kill_machine lb-2
+replace_machine lb-1 251 clients
+in_machine client ip neigh flush all
+follow getting-started 1
+type_on lb-1 "$KEEP_CONFIGURATION; sed -i s/:local-clients.true// /etc/weir/weir.edn"
+cp "$RELEASE" "$SHARED/home/"
+type_on lb-1 "$(block upgrading sh 2 | sed -E '/standby|keepalived.conf|cluster sync/d; s/ keepalived$//')"
+type_on lb-1 "dpkg-query -W weir | grep -F $(dpkg-deb --field "$RELEASE" Version); test ! -e /usr/lib/weir-previous"
+await "the downgraded single node serves" serves
+echo "a single node was downgraded, and serves"
