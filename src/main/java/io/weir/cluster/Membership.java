@@ -272,9 +272,12 @@ public final class Membership implements AutoCloseable {
         return search.alone(links);
     }
 
-    /** Returns the addresses that may have a node that is not a member yet: they accept connections, or are untried. */
+    /**
+     * Returns the addresses that may have a node that is not a member yet: they accept connections, or are untried. An
+     * address is listed for at most 30 s. Empty if this node is excluded from the cluster.
+     */
     public List<PeerAddress> joining() {
-        return search.joining(links);
+        return olderNamesake().isPresent() ? List.of() : search.joining(links);
     }
 
     private void seen(Sighting sighting) {

@@ -6,7 +6,10 @@ import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +19,13 @@ final class PeerSearch {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);
 
+    /**
+     * How long an address counts as joining. Some addresses accept connections but never join: a stopped process,
+     * another program, or a node that is excluded for its duplicate name.
+     */
+    static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
+
+    private final Map<PeerAddress, Long> joiningSince = new ConcurrentHashMap<>();
     private final MissingPeers missing;
     private final Aliases aliases;
     private final IsolationAlarm isolation;
@@ -50,13 +60,25 @@ final class PeerSearch {
         } else if (change == IsolationAlarm.Change.OVER && hasPeers) {
             LOG.info("cluster: this node is not alone any more");
         }
+        joining(links); // starts and resets the join timeouts, even while no caller is waiting
         return missing.next(there -> aliases.leadsToMember(there, System.nanoTime()));
     }
 
     List<PeerAddress> joining(Links links) {
-        return missing.expected().stream()
-                .filter(there -> !aliases.leadsToMember(there, System.nanoTime()))
-                .filter(there -> !links.isUnavailable(there, LinkKind.CONTROL))
+        return joining(there -> links.isUnavailable(there, LinkKind.CONTROL), System.nanoTime());
+    }
+
+    /** Lists a node that has answered before under its advertised address, even if the seed is an alias of it. */
+    List<PeerAddress> joining(Predicate<PeerAddress> isUnavailable, long now) {
+        List<PeerAddress> candidates = missing.expected().stream()
+                .filter(isUnavailable.negate())
+                .map(aliases::lastOwner)
+                .distinct()
+                .filter(there -> !aliases.leadsToMember(there, now))
+                .toList();
+        joiningSince.keySet().retainAll(candidates);
+        return candidates.stream()
+                .filter(there -> now - joiningSince.computeIfAbsent(there, _ -> now) < JOIN_TIMEOUT.toNanos())
                 .toList();
     }
 

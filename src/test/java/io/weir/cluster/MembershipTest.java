@@ -20,6 +20,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -35,6 +36,9 @@ import org.junit.jupiter.api.Test;
 class MembershipTest {
 
     private static final Keyring OTHER_KEYS = Keyring.parse("keys", "02".repeat(32));
+
+    /** A longer wait would prove nothing, because no address counts as joining after the join timeout. */
+    private static final Duration BEFORE_JOIN_TIMEOUT = PeerSearch.JOIN_TIMEOUT.minusSeconds(5);
 
     private static void measured(String what, BooleanSupplier condition) {
         long begin = System.nanoTime();
@@ -79,7 +83,21 @@ class MembershipTest {
                     new Seed(stranger.host(), stranger.port() + 1),
                     new Seed(silent.getInetAddress().getHostAddress(), silent.getLocalPort())));
             assertThat(node.joining()).isNotEmpty();
-            Await.until("no seed is awaited", () -> node.joining().isEmpty());
+            Await.until(
+                    "no seed is awaited",
+                    BEFORE_JOIN_TIMEOUT,
+                    () -> node.joining().isEmpty());
+        }
+    }
+
+    @Test
+    void a_node_does_not_wait_for_a_seed_whose_tcp_proxy_closes_each_connection() throws IOException {
+        try (Fabric fabric = new Fabric(2)) {
+            Membership node = fabric.start(1);
+            Await.until(
+                    "no seed is awaited",
+                    BEFORE_JOIN_TIMEOUT,
+                    () -> node.joining().isEmpty());
         }
     }
 

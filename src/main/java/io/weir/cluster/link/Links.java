@@ -162,7 +162,7 @@ public final class Links implements AutoCloseable {
 
     /**
      * Whether the last attempt showed that no usable peer is at this address: it got no TCP connection, or was rejected
-     * in the handshake. False until the first attempt has ended, and for a peer that is merely slow.
+     * or closed in the handshake. False until the first attempt has ended, and for a peer that is merely slow.
      */
     public boolean isUnavailable(PeerAddress address, LinkKind kind) {
         OutgoingLink link = onDemand.get(new Route(DialTarget.at(address), kind));

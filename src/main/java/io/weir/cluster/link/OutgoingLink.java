@@ -99,7 +99,7 @@ public final class OutgoingLink implements AutoCloseable {
         return failure;
     }
 
-    /** Whether the last attempt got no TCP connection, or was rejected in the handshake. */
+    /** Whether the last attempt got no TCP connection, or was rejected or closed early in the handshake. */
     boolean isUnavailable() {
         return unavailable;
     }
@@ -154,6 +154,7 @@ public final class OutgoingLink implements AutoCloseable {
      */
     private boolean connect() throws InterruptedException {
         boolean connected = false;
+        long timeoutAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
         AtomicBoolean accepted = new AtomicBoolean();
         Runnable onAccepted = () -> {
             accepted.set(true);
@@ -174,7 +175,9 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String why = Dialer.why(broken);
                 failure = Optional.of(why);
-                unavailable = !accepted.get() || Dialer.isRejection(broken);
+                // A slow peer lets the handshake time out. A TCP proxy in front of a stopped peer closes it at once.
+                boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
+                unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 listener.failed(why);
             }
         } finally {
