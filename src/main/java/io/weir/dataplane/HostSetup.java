@@ -79,14 +79,17 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /** Records a listener's mode. Returns true if {@link #prepareAll} must now enable IP forwarding. */
+    /**
+     * Records a listener's mode. Returns true for the first NAT listener, so that {@link #prepareAll} enables IP
+     * forwarding. That includes interfaces that an earlier process attached for another mode.
+     */
     boolean note(Image.Service service) {
-        boolean forwarded = forwards();
+        boolean hadNatListener = hasNatListener;
         boolean isNat = !service.options().has(ServiceOptions.Flag.FULL_NAT)
                 && !service.options().has(ServiceOptions.Flag.DSR);
         hasOtherListener |= !isNat;
         hasNatListener |= isNat;
-        return !forwarded && forwards();
+        return isNat && !hadNatListener;
     }
 
     /**

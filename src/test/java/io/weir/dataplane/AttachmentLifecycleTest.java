@@ -8,9 +8,13 @@ import io.weir.engine.image.Write;
 import io.weir.linux.bpf.Xdp;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
+import io.weir.model.Protocol;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a restart or a detach of the data path affects its XDP and TC hooks and the host's settings. */
@@ -127,6 +131,26 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
                 assertThat(namespaces.in("lb", localnet).strip()).isEqualTo("1");
                 dataplane.apply(new Write.Detach("front"));
                 assertThat(namespaces.in("lb", localnet).strip()).isEqualTo("0");
+            }
+            return null;
+        });
+    }
+
+    @Test
+    void the_first_nat_listener_enables_forwarding_on_an_interface_that_an_earlier_process_attached() throws Exception {
+        inside(() -> {
+            try (KernelDataplane dataplane = open(settings)) {
+                dataplane.apply(new Write.Attach(
+                        "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
+            }
+            // A process that serves only full NAT leaves forwarding off.
+            namespaces.in("lb", "echo 0 >/proc/sys/net/ipv4/conf/front/forwarding");
+            try (KernelDataplane next = open(settings)) {
+                assertThat(sysctls()).contains("ipv4/conf/front/forwarding 0");
+                next.apply(new Write.PutService(
+                        new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP),
+                        new Image.Service(4, 3, serviceOptions(Set.of(), Duration.ZERO))));
+                assertThat(sysctls()).contains("ipv4/conf/front/forwarding 1");
             }
             return null;
         });
