@@ -79,12 +79,29 @@ boot() {
     start "$name"
 }
 
+# Prints a machine's cgroup directories: one below this shell's cgroup in each hierarchy that systemd uses.
+cgroups_of() {
+    local unified=/sys/fs/cgroup/unified
+    [[ -d $unified ]] || unified=/sys/fs/cgroup
+    sed -nE "s,^[0-9]+:name=systemd:(.*),/sys/fs/cgroup/systemd\1/$PREFIX-$1,p; s,^0::(.*),$unified\1/$PREFIX-$1,p" /proc/self/cgroup
+}
+
+# Replaces this shell with a command that runs in the machine's own cgroups. In a shared cgroup, one machine's systemd would see and
+# remove the cgroups of the other machines' services.
+exec_in_cgroups() {
+    local cgroup
+    for cgroup in $(cgroups_of "$1"); do
+        [[ ! -w ${cgroup%/*}/cgroup.procs ]] || { mkdir -p "$cgroup" && echo 0 >"$cgroup/cgroup.procs"; }
+    done
+    exec "${@:2}"
+}
+
 # Starts a machine with its own empty BPF file system. Mode 700 matches the way systemd mounts that file system.
 start() {
     local name=$1 home=$MACHINES/$1
     mkdir -p "$home/bpf"
     mount -t bpf -o mode=700 bpf "$home/bpf"
-    SYSTEMD_NSPAWN_API_VFS_WRITABLE=network setsid systemd-nspawn --quiet --boot --register=no --keep-unit \
+    exec_in_cgroups "$name" env SYSTEMD_NSPAWN_API_VFS_WRITABLE=network setsid systemd-nspawn --quiet --boot --register=no --keep-unit \
         --directory="$home/root" --machine="$name" --network-namespace-path="/run/netns/$PREFIX-$name" --capability=all \
         --bind="$home/bpf:/sys/fs/bpf" --bind="$SHARED:/shared" --system-call-filter='bpf perf_event_open' --console=pipe \
         >"$home/console" 2>&1 </dev/null &
@@ -115,6 +132,7 @@ kill_machine() {
     leader=$(leader "$1") || true
     [[ -z $leader ]] || kill -KILL "$leader"
     await "$1 has ended" sh -c "! kill -0 $(<"$MACHINES/$1/pid") 2>/dev/null"
+    cgroups_of "$1" | xargs -I CGROUP find CGROUP -type d -delete 2>/dev/null || true
     # Delete the pins first. Another mount namespace may keep this file system alive after the umount, and Weir would then keep forwarding.
     rm -rf "${MACHINES:?}/$1"/bpf/*/
     umount "$MACHINES/$1/bpf"

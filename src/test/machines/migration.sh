@@ -38,7 +38,7 @@ listen database
 END
     in_machine "$1" sh -c 'cat >/etc/keepalived/keepalived.conf' <<END
 vrrp_script check_haproxy {
-    script "/usr/bin/pidof haproxy"
+    script "/usr/bin/test -e /run/haproxy.pid"
     interval 2
     weight 2
 }
