@@ -4,7 +4,7 @@
 #
 #   guides.sh [--all] PACKAGE [SUITE]     PACKAGE is the .deb that ./weir package builds; SUITE is bookworm or trixie
 #
-# Some guides need other machines, and have their own scripts. --all runs those scripts too, three at a time, and then fails if
+# Some guides need other machines, and have their own scripts. --all runs those scripts too, in three parallel groups, and then fails if
 # any sh block in docs/ was not run. The .rpm, the tarball and the image must be in the directory of PACKAGE.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
@@ -32,7 +32,8 @@ sibling_package() {
     return 2
 }
 
-# Runs another script of this directory, and prints its output when it ends. A failure is only recorded, so that one run reports all failures.
+# Runs another script of this directory, and prints its output when it ends. A failure is only recorded, so that one run reports
+# all failures.
 run_script() {
     local output status=0 started=$SECONDS
     output=$(mktemp -p "$SHARED")

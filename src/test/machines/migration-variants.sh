@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs the procedures that the migration guides describe only in prose. A pair migrates from nginx with a source address and without a shared
-# configuration, fails over, gets a freshly installed host, and goes back. Then a single host migrates from LVS and goes back.
+# Runs the procedures that the migration guides describe only in prose. A pair migrates from nginx to Weir, with --source-address and
+# without --shared. The pair fails over, gets a freshly installed host, and goes back to nginx. Then a single host migrates from LVS to Weir
+# and back.
 #
 #   migration-variants.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 set -euo pipefail
@@ -23,7 +24,8 @@ vrrp_instance() { # STATE PRIORITY VIP [LINE]
         "virtual_ipaddress {" "$3/24" "}" "${4:-}" "}"
 }
 
-# Adds a stream block to Debian's nginx.conf. That file includes sites, so setup keeps nginx running.
+# Starts nginx and keepalived on a host, and installs Weir. The stream block goes into Debian's nginx.conf. That file also includes HTTP
+# sites, so weir setup keeps nginx running.
 provision() { # NAME STATE PRIORITY
     {
         printf '%s\n' "vrrp_script check_nginx {" 'script "/usr/bin/test -e /run/nginx.pid"' "weight 2" "}"
@@ -34,7 +36,7 @@ provision() { # NAME STATE PRIORITY
 
 step() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
 has_vip() { [[ $(ip -n "$PREFIX-$1" -brief address) == *" 192.0.2.80/"* ]]; }
-# The server's greeting has the source address that it sees, which shows whether nginx or Weir forwarded the connection.
+# The server's greeting contains the connection's source address, which shows whether nginx or Weir forwarded the connection.
 is_seen_as() { [[ $(ip netns exec "$PREFIX-client" timeout 1 bash -c "head -n 1 </dev/tcp/$1/5432") == "web $2" ]]; }
 await_source() { await "the server behind $1 sees $2" is_seen_as "$@" || fail "$1 does not serve"; }
 

@@ -20,12 +20,12 @@ say() { printf '%4d s  %s\n' "$SECONDS" "$*" && : >"$OUTPUT"; }
 backup() { if [[ $(master) == lb-1 ]]; then echo lb-2; else echo lb-1; fi; }
 install_weir() { type_on "$1" "sudo apt install ./weir_*.deb keepalived; sudo systemctl enable weir keepalived"; }
 fetch() { in_machine "$1" curl -sf --max-time 3 "http://$2/"; }
-# Each function prints one line for each server that answers: to six connections, and to six datagrams from one socket.
+# These two functions print the names of the servers that answer six TCP connections, or six UDP datagrams from one socket.
 tcp_servers() { for _ in {1..6}; do serves || return; done | sort -u; }
 udp_servers() { in_machine client bash -ec "exec 3<>/dev/udp/192.0.2.80/$1; for _ in {1..6}; do echo >&3; timeout 3 head -n 1 <&3; done" | sort -u; }
 answered_by() { [[ $("${@:2}" | xargs) =~ ^$1$ ]]; }
 
-# Runs the getting started guide's commands for a pair, from weir setup on. The arguments replace the guide's setup options.
+# Sets up a pair as "Getting started" does after the installation. The arguments replace the guide's setup options.
 set_up_pair() {
     type_on lb-1 "sudo weir setup --shared --vip 192.0.2.80 --peer 10.0.0.252 $*
         systemctl restart weir keepalived; weir cluster invite >invitation"
@@ -119,7 +119,8 @@ type_on lb-2 "ip address del 192.0.2.80/32 dev eth0; ip address del 10.0.0.254/2
     systemctl stop weir; weir detach; rm -r /var/lib/weir /run/weir"
 say "a newly installed node with :revisions serves a restored backup"
 
-# Clouds: a custom hook. The client stands in for the provider: it ignores ARP for the VIPs, and its API sets their MAC address.
+# Clouds: a custom hook. The client machine acts as the cloud provider. Its neighbour entries for the VIPs are permanent, so ARP cannot
+# move a VIP. Only the mock API on port 7000 changes those entries.
 cat >"$SHARED/provider" <<'END'
 read -r command mac addresses
 for address in $addresses; do
@@ -139,7 +140,7 @@ type_on web-1 "tail -n 1 /var/log/nginx/access.log | grep '^10.0.0.81 '"
 type_on lb-2 "weir status | grep -w $(quoted getting-started web-v6)"
 say "a custom hook routes both VIPs, and IPv6 clients reach an IPv4 server from the source address"
 
-# Arguments: more keys for the TCP proxies, more keys for the proxy "datagrams", and the type of the health check of the proxy "checked".
+# Arguments: extra keys for the TCP proxies, extra keys for the proxy "datagrams", and the health check keys of the proxy "checked".
 # Only a listener without an address needs :cross-family. For an IPv6 VIP with IPv4 servers, translation turns on automatically.
 apply_proxies() {
     local keys=':mode :full-nat :source-addresses ["10.0.0.81"] :algorithm :round-robin' udp=':address "192.0.2.80" :protocols [:udp]'

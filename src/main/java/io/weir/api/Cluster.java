@@ -65,8 +65,8 @@ public interface Cluster {
     /**
      * Synchronizes target states and connections with all peers now. Waits until all live peers agree or the timeout
      * {@link SyncResult#PATIENCE} expires. The same exchange runs in the background with one peer every
-     * {@code :push-pull-interval-ms}. Throws RefusedException (NOT_NOW) if there is no cluster, or if a node accepts
-     * connections but does not join within the timeout.
+     * {@code :push-pull-interval-ms}. Throws RefusedException (NOT_NOW) if there is no cluster, or if a peer's
+     * address accepts TCP connections but the peer does not join the cluster within the timeout.
      */
     SyncResult synchronise();
 

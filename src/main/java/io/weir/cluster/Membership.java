@@ -273,8 +273,9 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses that may have a node that is not a member yet: they accept connections, or are untried. An
-     * address is listed for at most 30 s. Empty if this node is excluded from the cluster.
+     * Returns the addresses from which a node may still join. Such an address belongs to no member, and either accepts
+     * TCP connections or has not been tried yet. It is listed for at most {@link PeerSearch#JOIN_TIMEOUT}. Empty if
+     * this node is excluded from the cluster.
      */
     public List<PeerAddress> joining() {
         return olderNamesake().isPresent() ? List.of() : search.joining(links);

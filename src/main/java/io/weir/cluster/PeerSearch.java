@@ -68,7 +68,10 @@ final class PeerSearch {
         return joining(there -> links.isUnavailable(there, LinkKind.CONTROL), System.nanoTime());
     }
 
-    /** Lists a node that has answered before under its advertised address, even if the seed is an alias of it. */
+    /**
+     * Returns the addresses from which a node may still join. If a node has answered at a seed address before, the list
+     * has the node's advertised address instead of the seed address.
+     */
     List<PeerAddress> joining(Predicate<PeerAddress> isUnavailable, long now) {
         List<PeerAddress> candidates = missing.expected().stream()
                 .filter(isUnavailable.negate())

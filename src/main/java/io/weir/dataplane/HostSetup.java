@@ -80,8 +80,9 @@ final class HostSetup {
     }
 
     /**
-     * Records a listener's mode. Returns true for the first NAT listener, so that {@link #prepareAll} enables IP
-     * forwarding. That includes interfaces that an earlier process attached for another mode.
+     * Records a listener's mode. Returns true for the first NAT listener, to tell the caller to run
+     * {@link #prepareAll}. IP forwarding may be off even if there is no other listener, because an earlier process may
+     * have attached an interface for another mode.
      */
     boolean note(Image.Service service) {
         boolean hadNatListener = hasNatListener;

@@ -69,7 +69,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_does_not_wait_for_seeds_that_refuse_connections_are_silent_or_have_other_keys() throws IOException {
+    void a_node_does_not_wait_for_a_seed_that_is_stopped_or_unreachable_or_has_other_keys() throws IOException {
         try (Fabric fabric = new Fabric(2);
                 ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 // Two connections fill the backlog, so the kernel drops further SYNs.
@@ -92,6 +92,7 @@ class MembershipTest {
 
     @Test
     void a_node_does_not_wait_for_a_seed_whose_tcp_proxy_closes_each_connection() throws IOException {
+        // The fabric has a TCP proxy in front of each node, and node 2 is never started.
         try (Fabric fabric = new Fabric(2)) {
             Membership node = fabric.start(1);
             Await.until(

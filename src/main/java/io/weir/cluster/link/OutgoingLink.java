@@ -175,7 +175,8 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String why = Dialer.why(broken);
                 failure = Optional.of(why);
-                // A slow peer lets the handshake time out. A TCP proxy in front of a stopped peer closes it at once.
+                // With a slow peer, the handshake times out. A TCP proxy in front of a stopped peer closes the
+                // connection before that timeout.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 listener.failed(why);

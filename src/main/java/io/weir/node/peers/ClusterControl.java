@@ -109,7 +109,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 : SyncResult.of(peers, service.membership().peers(), _ -> true);
     }
 
-    /** Returns the addresses of nodes that are still joining. Omits dead members, which are reported as dead instead. */
+    /** Returns the addresses of nodes that are still joining. Omits dead members, which a sync does not wait for. */
     private List<PeerAddress> joining() {
         List<PeerAddress> joining = new ArrayList<>(service.membership().joining());
         service.membership().members().stream()
@@ -126,7 +126,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 asked, service.membership().peers(), peer -> !withFacts.contains(peer) || !flows.isInSync(peer));
     }
 
-    /** Returns false if the deadline has passed. */
+    /** Waits until the condition holds. Returns false if the deadline has passed. */
     private static boolean await(BooleanSupplier condition, long deadline) {
         Interrupts.await(() -> {
             while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {

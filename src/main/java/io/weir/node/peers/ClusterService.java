@@ -294,7 +294,7 @@ public final class ClusterService implements AutoCloseable {
     }
 
     private Optional<String> missing() {
-        // Check this before reading the members, or a node that joins between the two steps would be missed.
+        // Read the joining addresses before the members, or a node that joins between the two reads would be missed.
         List<PeerAddress> joining = membership.joining();
         if (facts.isReady() && !joining.isEmpty()) {
             return Optional.of("the node at " + joining.getFirst() + " has not joined yet");

@@ -27,7 +27,7 @@ public final class InitialSync {
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
-    /** Starts below zero, so that the timeout begins with the first poll and excludes the loading of the data path. */
+    /** Starts at -1, so that the first poll starts the stall timeout. The time to load the data path does not count. */
     private long progressSeen = -1;
 
     private long progressAt;
