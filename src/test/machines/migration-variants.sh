@@ -43,6 +43,7 @@ await_source() { await "the server behind $1 sees $2" is_seen_as "$@" || fail "$
 # Runs weir setup, and saves its output for printed().
 setup() { : >"$OUTPUT" && type_on "$@" && cp "$OUTPUT" "$SHARED/setup"; }
 printed() { grep -o -m 1 "$1 .*" "$SHARED/setup" || fail "setup has not printed '$1'"; }
+run_printed_commands() { local commands && commands=$(printed systemctl) && type_on "$1" "$commands"; }
 
 # Sends a line over the long-lived connection, and expects the server's echo.
 expect_echo() {
@@ -80,7 +81,8 @@ for command in "$from_nginx" "$(quoted moving-a-pair 'weir check')"; do
 done
 setup lb-2 "$from_nginx ${source_option/ADDRESS/$SOURCE}"
 expect_output 'stream block'
-type_on lb-2 "sed -i /^stream/d $NGINX; $(printed systemctl)"
+type_on lb-2 "sed -i /^stream/d $NGINX"
+run_printed_commands lb-2
 await_command lb-2 weir-ready
 await_source 192.0.2.80 10.0.0.251
 
@@ -91,7 +93,8 @@ read -r _ _ keyring destination <<<"$(printed scp)"
 type_on lb-2 "cp --preserve=mode $keyring ."
 type_on lb-1 "cp --preserve=mode ${keyring##*/} ${destination#*:}"
 setup lb-1 "${from_nginx/192.0.2.251/192.0.2.252} ${source_option/ADDRESS/$SOURCE}"
-type_on lb-1 "sed -i /^stream/d $NGINX; $(printed systemctl)"
+type_on lb-1 "sed -i /^stream/d $NGINX"
+run_printed_commands lb-1
 await "lb-1 has taken the VIP back" has_vip lb-1
 await_source 192.0.2.80 $SOURCE
 type_on "lb-1 lb-2" "weir check"
@@ -138,7 +141,7 @@ in_machine lb-1 sh -c "cat >$KEEPALIVED" <<<"$original"
 type_on lb-1 "systemctl enable keepalived; sudo apt install ./weir_*.deb"
 ip -n "$PREFIX-web" route add default via 10.0.0.251
 setup lb-1 "$(block moving sh 2 | sed -n "s|/etc/haproxy/haproxy.cfg|$KEEPALIVED|p")"
-type_on lb-1 "$(printed systemctl)"
+run_printed_commands lb-1
 await_source 192.0.2.81 192.0.2.9
 await_command lb-1 "weir doctor"
 # Without ip_vs, keepalived cannot start with the restored file, and the undo reports that failure.

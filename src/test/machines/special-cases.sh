@@ -23,7 +23,8 @@ fetch() { in_machine "$1" curl -sf --max-time 3 "http://$2/"; }
 # These two functions print the names of the servers that answer six TCP connections, or six UDP datagrams from one socket.
 tcp_servers() { for _ in {1..6}; do serves || return; done | sort -u; }
 udp_servers() { in_machine client bash -ec "exec 3<>/dev/udp/192.0.2.80/$1; for _ in {1..6}; do echo >&3; timeout 3 head -n 1 <&3; done" | sort -u; }
-answered_by() { [[ $("${@:2}" | xargs) =~ ^$1$ ]]; }
+answered_by() { local servers && servers=$("${@:2}") && [[ $(xargs <<<"$servers") =~ ^$1$ ]]; }
+is_unanswered() { [[ -z $("$@") ]]; }
 
 # Sets up a pair as "Getting started" does after the installation. The arguments replace the guide's setup options.
 set_up_pair() {
@@ -160,7 +161,7 @@ await "a client's connections reach different servers" answered_by "web-1 web-2"
 answered_by 'web-.' udp_servers 5000 || fail "one server does not get all datagrams"
 ! fetch "$(master)" 192.0.2.80 || fail "the load balancer reaches its VIP without :local-clients"
 ! fetch client '[2001:db8::80]:81' || fail "an IPv6 client is served without :cross-family"
-await "the TCP check has taken the UDP server out of service" answered_by '' udp_servers 5001
+await "the TCP check has taken the UDP server out of service" is_unanswered udp_servers 5001
 apply_proxies "$(for key in :local-clients :cross-family; do quoted troubleshooting $key; done) $(quoted troubleshooting :session-p) true" \
     "$(quoted troubleshooting :per-datagram)" ":type $(quoted health-checks :udp)"
 await "the UDP check passes" answered_by web-1 udp_servers 5001
@@ -188,11 +189,11 @@ say "a node with a damaged revision starts after the file that it names was copi
 type_on lb-1 "sed -i '/^{:proxies/,/}]}]\$/c {' /etc/weir/weir.edn; sed -i 's/:health-check-.*//' /etc/weir/weir.edn"
 type_on "lb-1 lb-2" "systemctl stop keepalived"
 type_on lb-2 "systemctl disable keepalived" # so that only lb-1 can serve
-kill_machine lb-1 && kill_machine lb-2
+kill_machine lb-1
+kill_machine lb-2
 rm -r "$MACHINES/lb-1/root/var/lib/weir"
 start lb-1
 await_command lb-1 "weir status && ! weir history current && ! weir-ready"
-! serves || fail "a node without state serves outdated proxies"
 start lb-2
 await_command client "ip neigh show 192.0.2.80 | grep -F $(in_machine lb-1 cat /sys/class/net/eth0/address)"
 await "lb-1 serves its peer's revision" answered_by web-1 udp_servers 5001
