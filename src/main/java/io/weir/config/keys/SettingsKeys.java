@@ -111,7 +111,9 @@ public final class SettingsKeys {
                         .optional(CommonKinds.TIMEOUT, Timeouts::established),
                 keys.key("udp-timeout-sec", "UDP idle timeout").optional(CommonKinds.TIMEOUT, Timeouts::udp),
                 keys.key("syn-timeout-sec", "TCP handshake timeout").optional(CommonKinds.TIMEOUT, Timeouts::syn),
-                keys.key("closing-timeout-sec", "how long Weir keeps tracking a closed connection, or one that the target has reset")
+                keys.key(
+                                "closing-timeout-sec",
+                                "how long Weir keeps tracking a closed connection, or one that the target has reset")
                         .optional(CommonKinds.TIMEOUT, Timeouts::closing));
     }
 
