@@ -39,7 +39,9 @@ class PackageTest {
         File[] packages = new File("target").listFiles((_, name) -> name.matches("weir_.*\\.deb"));
         assertThat(packages).hasSize(1);
         assertThat(packages[0].length()).isLessThan(60L << 20);
-        assertThat(run("src/test/machines/package.sh", packages[0].toString())).endsWith("nothing is left\n");
+        assertThat(run("src/test/machines/package.sh", packages[0].toString()))
+                .contains("purged: nothing is left\n")
+                .endsWith("which starts once it is unmasked\n");
     }
 
     /** Runs a command that must succeed, and returns its output. */
