@@ -91,11 +91,14 @@ public final class Doctor {
         }
         attempt("the host's requirements", () -> host(desired));
         BackendChecks backends = new BackendChecks(desired, network);
-        VipChecks vips = new VipChecks(desired, network.addresses());
         if (isPrivileged) {
             attempt("the programs", () -> programs(HostRequirements.programs(desired)));
             check("the data path", () -> DataPathChecks.examine(desired));
             check("the service", () -> new ServiceChecks().examine(file, desired.settings()));
+        }
+        // Read the addresses only now. The checks above take seconds, in which a failover may have moved the VIPs.
+        VipChecks vips = new VipChecks(desired, network.addresses());
+        if (isPrivileged) {
             check("keepalived", () -> vips.keepalived(Vrrp.of(desired)));
         }
         if (desired.settings().bgp().enabled()) {
