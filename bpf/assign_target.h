@@ -17,8 +17,8 @@
  */
 #define OTHER_SLOTS 128
 /*
- * How many targets from the group's member list are tried if the search of the Maglev slots fails. A target is unusable
- * only if it runs on the client's own host. So 16 tries are enough unless that host runs 16 of the group's targets.
+ * If the Maglev slots yield no other target, this many targets from the group's member list are tried. The search skips
+ * only targets that run on the client's own host. So 16 tries are enough unless 16 or more of the targets run there.
  */
 #define OTHER_MEMBERS 16
 

@@ -155,8 +155,8 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * A SYN from Weir's own SYN proxy is a retransmission, not a new connection. It can get here if another CPU
-	 * completed the flow's handshake at the same moment.
+	 * Weir's own SYN proxy may have made this SYN, while another CPU was completing the flow's handshake. Such a
+	 * SYN is a retransmission, so do not treat it as a new connection.
 	 */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
@@ -177,8 +177,8 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 /*
  * Whether a client's packet belongs to a newer connection from the same port. Also updates the old, confirmed flow:
  *
- * - Ends it if the packet completes the newer connection's handshake.
- * - Clears its FLOW_REOPENING flag if the newer connection no longer has a half-open flow.
+ * - If the packet completes the newer connection's handshake, the old flow ends.
+ * - If the newer connection's half-open flow is gone, FLOW_REOPENING is cleared in the old flow.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -214,12 +214,12 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether to ignore a direct server return flow, and deliver its packet to the server on this host. This is needed if
- * this host is also a backend server, and the VIP has moved to a peer. The peer now balances the packets, so the flow
- * on this node is stale.
+ * Whether to deliver a packet to the backend server on this host, and ignore its direct server return flow. For
+ * example, node A is also a backend server, and the VIP moves from A to node B. B now balances the packets and sends
+ * some of them to A. A must not balance them again by its own, stale flow.
  *
- * A SYN ends the stale flow. Other packets leave flow->seen unchanged, so the flow becomes idle on this node. That
- * allows the peer to take the flow over.
+ * A SYN ends the stale flow. Other packets leave flow->seen unchanged, so the flow becomes idle on A. B can then take
+ * the flow over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -304,7 +304,7 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* Reuse the closing flow for the new connection, unless its mode needs a new flow for each connection. */
+	/* Reuse the closing flow for the new connection. Some modes, such as full NAT, need a new flow instead. */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;
@@ -313,9 +313,9 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 /*
  * Checks a target's reply on a flow that uses the PROXY protocol; see mode/proxy_guard.h.
  *
- * A SYN-ACK after the handshake usually means that the target has lost the connection, but it may be a late duplicate.
- * So a SYN-ACK only sets FLOW_RESET, which a later packet from the target can clear. An RST from the target closes the
- * flow permanently.
+ * A SYN-ACK after the handshake usually means that the target has lost the connection. But the SYN-ACK may also be a
+ * late duplicate. So it only sets FLOW_RESET, and a later packet from the target can clear that flag. An RST from the
+ * target closes the flow permanently.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

@@ -11,9 +11,11 @@
  * 3. output/reject.h turns the segment into two RSTs. One goes back to the sender. The other enters balance() again,
  *    and is forwarded to the other side.
  *
- * In direct server return, or if the target runs on this host, the target is reset only if the client answers. A
- * deleted flow's record stays as long as that of an idle TCP flow, so a late packet still causes the RSTs. A node that
- * starts with empty tables lacks the record, and may forward the client's packets again.
+ * In direct server return, or if the target runs on this host, only a segment from the client works in step 2. So
+ * the target is not reset unless the client answers.
+ *
+ * Weir keeps the record of a deleted flow for as long as it keeps an idle TCP flow. So even a late packet causes the
+ * RSTs. A node that starts with empty tables has no such record, and may forward the client's packets again.
  *
  * If the flow table fills up, the records of deleted flows are freed early.
  */
@@ -31,8 +33,8 @@
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * A packet from a target has the addresses and ports of a deleted flow, but may belong to a newer connection. Returns
- * true if Weir must ignore the deleted flow, and so must not answer the packet with an RST.
+ * Whether a target's packet may belong to a newer connection, although its addresses and ports match a deleted flow. If so, Weir ignores
+ * the deleted flow, and does not answer the packet with an RST.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -40,8 +42,8 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * At TC egress, the sender may be a target on this host that is replying on a new connection, which another
-	 * node has forwarded. This hook could not send an RST back anyway.
+	 * At TC egress, the packet may come from a target on this host. That target may be replying on a new connection that reached it
+	 * through another node. Besides, this hook cannot send an RST back.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

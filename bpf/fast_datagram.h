@@ -16,9 +16,9 @@
 #include "fast_syn.h"
 
 /*
- * How often per second a flow record is renewed. Weir keeps one record for each pair of client socket and target, to
- * translate the replies. To renew a record, one datagram takes the slow path. This also lets the slow path end an old
- * flow, as described above.
+ * How many times per second the record of a :per-datagram flow is renewed. Weir keeps one record for each pair of
+ * client socket and target, to translate the replies. When a record is due for renewal, the next datagram takes the
+ * slow path. The slow path then also ends any flow that the client still has from before :per-datagram was enabled.
  */
 #define RENEWALS_A_SECOND 4
 

@@ -21,9 +21,10 @@ struct unlocked_read {
 };
 
 /*
- * Copies the record that fast_path.h has found to scratch->entry. Returns false if the record's first 8 bytes have
- * changed since, or if the fast path cannot handle the flow's handshake. The entry's lookup key is not set. So for an
- * IPv4 flow, the client and the VIP are valid only in entry->flow.
+ * Copies a flow record into scratch->entry, after fast_path.h has looked it up. Returns false if the record's first 8
+ * bytes have changed since that lookup, or if the fast path cannot handle the flow's handshake.
+ *
+ * The copy does not include a lookup key. For an IPv4 flow, read the client and the VIP from entry->flow.
  */
 static __always_inline bool read_handshake(struct unlocked_read *read, struct scratch *scratch,
 					   const struct settings *settings)
@@ -44,7 +45,10 @@ static __always_inline bool read_handshake(struct unlocked_read *read, struct sc
 	       !has_timed_out(&entry->flow, settings, jiffies());
 }
 
-/* Whether no other record can have the same client address and port. The record must be in its home bucket. */
+/*
+ * Returns true if this is certainly the only flow record with its client address and port. Call this function only for
+ * a record that is stored in its home bucket.
+ */
 static __always_inline bool is_sole_record(const struct unlocked_read *read, __u32 id)
 {
 	const struct flow_bucket *bucket = load_after(read->inserts, read->bucket);
@@ -132,7 +136,10 @@ __noinline int forward_syn_ack(hook_context *context, struct scratch *scratch)
 	if (!tcp || entry->flow.state != FLOW_SYN_SENT || !is_reply_of(entry, &packet))
 		return SLOW_PATH;
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
-	/* In full NAT, the reply's port identifies the flow, so other records of the client do not matter. */
+	/*
+	 * If the client has other records, the reply may belong to one of them, so use the slow path. Full NAT needs no
+	 * such check, because the reply's destination port identifies the flow.
+	 */
 	if (!mode_translates_source(&entry->flow) && !is_sole_record(&read, entry->id))
 		return SLOW_PATH;
 	/*
@@ -201,8 +208,8 @@ __noinline int forward_ack(hook_context *context, struct scratch *scratch)
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
 		/*
-		 * Allocate the flow's counters in the map "totals" now, as the slow path does. There is nothing to
-		 * flush yet, but totals_flush() creates missing counters.
+		 * totals_flush() has nothing to flush yet. It is called here only because it creates the flow's
+		 * counters in the map "totals". The slow path also creates them at this point.
 		 */
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);

@@ -70,8 +70,10 @@ static __always_inline bool has_partial_checksum(const struct packet *packet, co
 }
 
 /*
- * Whether a fresh next hop is cached for a flow's packet. For a reply, the hop is copied to *to_client. Once a second,
- * the result is false for a UDP flow, so that the slow path can check that the flow's target is still usable.
+ * Whether a fresh next hop is cached for a flow's packet. For a reply, the hop is copied to *to_client.
+ *
+ * The slow path must check once a second that a UDP flow's target is still usable. When that check is due, this
+ * function returns false for the client's packet.
  */
 static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
 					   const struct target_counters *counters, enum direction direction,
@@ -191,13 +193,14 @@ static __always_inline bool is_established_without_flags(__u64 word)
 {
 	__u64 state_and_flags = word >> 48;
 
-	barrier_var(state_and_flags); /* the compiler would replace the shift with two 64-bit constants */
+	/* Without the barrier, the compiler would replace the shift with code that needs two 64-bit constants. */
+	barrier_var(state_and_flags);
 	return likely(state_and_flags == FLOW_ESTABLISHED);
 }
 
 /*
- * Returns "next" if the flow is in its handshake, and otherwise SLOW_PATH. Saves the result of the lookup for the
- * function that "next" selects.
+ * Hands a packet over to the handshake code: saves the lookup result for that code, and returns the parameter "next".
+ * Returns SLOW_PATH instead if the flow is not in its handshake.
  */
 static __always_inline int continue_handshake(const struct found_flow *found, enum fast_result next)
 {

@@ -109,7 +109,11 @@ __noinline int forward_syn(hook_context *context, struct scratch *scratch)
 		return SLOW_PATH;
 	entry = &scratch->entry;
 	mode_plain_key(entry, packet.family, &packet.key, DIRECTION_FORWARD, settings);
-	if (!settings->port_sets) /* without full NAT, prefetch now, so the load overlaps the listener lookup */
+	/*
+	 * Prefetch the flow's bucket, so that the memory read runs during the listener lookup. If full NAT is in use,
+	 * the prefetch depends on the listener, so it is done further down.
+	 */
+	if (!settings->port_sets)
 		prefetch_home_bucket(entry);
 	service = listener_find(&packet);
 	if (!service || !mode_has_fast_syn(service))

@@ -21,8 +21,8 @@
  * Whether a stored flow record translates packets in the same way as a newly built record ("fresh"). The two can differ
  * after a reload, or after a change of the host's address.
  *
- * To detect a changed address, the source NAT addresses themselves are compared. flow.source is only a reference to an
- * address, and two different references can lead to the same address; see is_own_vip().
+ * This compares the source NAT addresses instead of flow.source. That field only refers to an address, and it can refer
+ * to the same address in two ways; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -56,14 +56,15 @@ __noinline bool find_datagram_record(struct scratch *scratch)
  * Inserts the flow record for a datagram that needs no source NAT.
  *
  * Suppose that a client socket has reached this target through VIP A, and now reaches it through VIP B. A reply from
- * the target would match the records of both VIPs. So the record for A is removed, and replies appear to come from B.
- * The exception is a listener on A without :per-datagram. Its flow stays, and all replies appear to come from A.
+ * the target would match the records of both VIPs, so only one record can stay:
+ * - If A's listener has :per-datagram, A's record is removed. Replies then appear to come from B.
+ * - Otherwise A's record stays, and all replies appear to come from A.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	if (id >= 0) /* both records have the same flow_word(), because their client and state are equal */
+	if (id >= 0) /* the old record has the same client and state as the new one, and so the same flow_word() */
 		remove_duplicate(id, flow_word(&entry->flow));
 	if (record_insert_first(entry))
 		return STEP_TRANSLATE;
@@ -84,7 +85,9 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 		((struct settings *)settings)->datagram_ports |= datagram_port_bit(entry->flow.vip_port);
 	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
 	if (reason) {
-		/* Advance the round robin counter, or all later datagrams would select this unusable target too. */
+		/*
+		 * Advance the round robin counter. Otherwise all later datagrams would select this unusable target too.
+		 */
 		if (reason != REASON_DENIED)
 			pool_commit(&scratch->packet, &scratch->service, &scratch->choice, 0);
 		return refuse(scratch, reason);
@@ -95,9 +98,9 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * Weir splits an oversized datagram into fragments, and injects them at ingress like new packets (see
-	 * output/fragmentation.h). They will reach this function too. So leave the rate limits and the insertion of the
-	 * flow record to the fragments.
+	 * If the datagram is too large, Weir splits it into fragments (see output/fragmentation.h). Each fragment then
+	 * passes through this function like a new packet. The rate limits are checked and the flow record is inserted
+	 * at that time, so skip both steps now.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

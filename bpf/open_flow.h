@@ -241,7 +241,8 @@ __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 ski
 
 /*
  * Assigns scratch->entry to another target, or returns false if there is none. The search starts at the flow's Maglev
- * slot. It skips a target that was already tried, or that has another flow from the client's port.
+ * slot, and skips targets that were already tried. It also skips a target that already has a flow from the same client
+ * address and port.
  */
 static __always_inline bool assign_other_target(struct scratch *scratch)
 {
@@ -275,8 +276,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Stops retrying a refused SYN, so that the target's next RST reaches the client. Call this function when no other
- * target is usable.
+ * Ends the retries of a flow whose target has refused the SYN with an RST. The target's next RST then reaches the
+ * client. Call this function when there is no other target to try.
  */
 static __always_inline void end_retries(struct flow_entry *entry)
 {

@@ -226,7 +226,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	    !trace_identify(scratch, hook == TRACE_EGRESS) || !trace_matches(false))
 		return false;
 	tracing->trace.length_in = 0;
-	/* If the limit of traces per second is reached, the packet is counted but not copied. */
+	/* If the limit of traces per second is reached, do not copy the packet. trace_end() counts it as omitted. */
 	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND, settings))
 		return tracing->is_active = true;
 	trace_sample_reasons();

@@ -114,11 +114,11 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Whether a neighbour is making its first attempt to resolve key->address. Each announcement by the other VRRP master
- * restarts the count. Returns false if the other master has not announced the address recently.
+ * Whether this is a neighbour's first attempt to resolve key->address since the other VRRP master last announced that
+ * address. Returns false if there was no recent announcement.
  *
- * A neighbour that gets no answer retries after about a second (RFC 4861 section 10, RFC 1122 section 2.3.2.1). A much
- * earlier request is part of the same attempt. For example, Linux can send two solicitations at once for an IPv6
+ * A neighbour that gets no answer retries after about a second (RFC 4861 section 10, RFC 1122 section 2.3.2.1). So
+ * requests within half a second count as one attempt. For example, Linux can send two solicitations at once for an IPv6
  * gateway: one to resolve the address, and one to probe the router (rt6_probe).
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,

@@ -162,8 +162,10 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 }
 
 /*
- * For a client's packet, finds the listener and any replicated or half-open flow. The half-open lookup is skipped for a
- * SYN or a datagram that matches a listener, because record_insert() will find an existing flow anyway.
+ * Looks up the listener for a client's packet, and then a matching replicated or half-open flow.
+ *
+ * A SYN or a datagram that matches a listener goes on to open a flow. It skips the half-open lookup here, because
+ * record_insert() detects an existing flow anyway.
  */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
@@ -251,9 +253,10 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Handles a reply that did not arrive on the interface that leads to the target (the reverse path check failed).
- * The reply may be forged, so the flow stays half open. In case the reply is genuine, the flow gets the longer timeout
- * of an established flow. Forged replies cannot fill the table, because half-open flows can always be evicted.
+ * Handles a reply that did not arrive on the interface that leads to the target (the reverse path check failed). The
+ * reply may be forged, so the flow stays half open. But the reply may also be genuine, so the flow gets the longer
+ * timeout of an established flow. An attacker cannot use this timeout to fill the flow table, because half-open flows
+ * can always be evicted.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
@@ -280,8 +283,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * Drop a SYN-ACK that arrives after the flow's PROXY header was delivered. The client could otherwise complete
-	 * a second handshake, and that connection would have no PROXY header.
+	 * Drop a SYN-ACK if the flow has already delivered its PROXY header. A flow sends that header only once. The
+	 * SYN-ACK would let the client open a second connection through this flow, without a PROXY header.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

@@ -38,12 +38,14 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. Flows that may be
- * forged are removed first, so that a flood displaces real connections last:
+ * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. The limit depends
+ * on the flow, so that a flood of forged packets displaces real connections last.
  *
- * - A flow that may be forged is removed once the table is half full.
- * - Any other flow is removed once the table is three quarters full (the high watermark). It is also removed once half
- *   of the table holds flows with a verified client address, that is, TCP flows in the NAT modes.
+ * If the flow may be forged, the result is true once the table is half full.
+ *
+ * For any other flow, the result is true in two cases:
+ * - The table is three quarters full (the high watermark).
+ * - TCP flows in the NAT modes fill half of the table. Only these flows have a verified client address.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -67,13 +69,13 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long an idle flow stays in the table:
+ * Returns how long an idle flow stays in the table.
  *
- * - While the table has room: longer than the configured idle timeout, because a target may still answer (RFC 5382, RFC
- *   4787).
- * - If the table is filling up: for the idle timeout.
- * - After a client's RST: for the idle timeout, because the RST may be forged. The short closing timeout applies
- *   instead if the table is above its high watermark.
+ * - Normally, the flow stays for the retention time (RFC 5382, RFC 4787). It outlives its idle timeout because the
+ *   target may still answer.
+ * - If the table is filling up, the flow stays only for the idle timeout.
+ * - After a client's RST, the flow still stays for the idle timeout, because the RST may be forged. If the table is
+ *   above its high watermark, the short closing timeout applies instead.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -87,9 +89,11 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * The client of a direct server return (DSR) flow has sent a FIN, but Weir cannot see the target's FIN. So the
-	 * flow is normally kept for the idle timeout. Use the short closing timeout if space is running out. UDP and
-	 * DSR flows share one counter, and the limit for it is a quarter of the table (high_watermark / 3).
+	 * The client of a direct server return (DSR) flow has sent a FIN. Weir cannot see the target's FIN, so the flow
+	 * normally stays for the idle timeout.
+	 *
+	 * Use the short closing timeout once UDP and DSR flows (expiry->datagrams) fill a quarter of the table. The
+	 * high watermark is three quarters of the table, so high_watermark / 3 is one quarter.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -112,9 +116,11 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether to report a failed handshake when this half-open flow times out. The target may have answered after all if a
- * reply arrived on an unexpected interface (ANSWERED_UNPROVEN), so that case is not reported. A direct server return
- * flow is reported in any case, because it has that flag from the start.
+ * Whether to report a failed handshake when this half-open flow times out.
+ *
+ * A flow with the flag ANSWERED_UNPROVEN is not reported. The flag means that a reply arrived on an unexpected
+ * interface, so the target may have answered. With direct server return the flag is ignored, because it is set on every
+ * new flow.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -205,8 +211,9 @@ __noinline int flow_examine(__u32 id)
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * has_timed_out() applies the long idle timeout to a half-open direct server return (DSR) flow. That is
-		 * too long if the client has sent only a SYN, so apply the SYN timeout in that case.
+		 * With direct server return (DSR), Weir never sees the target's answer, so has_timed_out() gives a
+		 * half-open flow the long idle timeout. If the client has sent only a SYN, apply the shorter SYN
+		 * timeout instead.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -222,7 +229,10 @@ __noinline int flow_examine(__u32 id)
 		else if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
-			/* The flow is active. An earlier scan may have marked it as idle just as a packet arrived. */
+			/*
+			 * The flow is active. Undo the idle mark, in case an earlier scan set it just as a packet
+			 * arrived.
+			 */
 			flow_change(id, word, ON_ACTIVE, 0);
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
@@ -300,8 +310,9 @@ __noinline int bucket_examine(__u32 number)
 		/*
 		 * Limit the flow's age (now - created) to MAX_AGE, so that it cannot wrap around.
 		 *
-		 * Another CPU may have created the flow after "now" was read. The unsigned age would then be huge.
-		 * Adding one second (hz) to both the age and the limit prevents that.
+		 * Another CPU may have created the flow after "now" was read. The age would then be slightly negative,
+		 * which is a huge unsigned number. To keep the age positive, add one second (hz) to both sides of the
+		 * comparison.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

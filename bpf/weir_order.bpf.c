@@ -31,8 +31,9 @@ static __always_inline enum order_result order_probe_all(void)
 }
 
 /*
- * Looks up one of this node's flows by client and VIP. The answer overwrites the command: first the flow's record, then
- * its full addresses, whose padding holds the flow's id. If there is no such flow, the record's state is FLOW_NONE.
+ * Looks up one of this node's flows by client and VIP. The result is written over *order, in two parts:
+ * - a struct flow. Its state is FLOW_NONE if no flow was found;
+ * - a struct flow_addresses. Its field "pad" holds the flow's id.
  */
 static __always_inline void order_read(struct flow_order *order, struct flow_entry *entry)
 {

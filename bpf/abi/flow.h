@@ -77,7 +77,7 @@ enum flow_mode {
 	MODE_DSR = 2,	   /* nothing is translated, and the target answers the client directly */
 
 	/* The remaining values are flags that are ORed with one of the modes above. */
-	MODE_CROSS_FAMILY = 4,	 /* one of the client and the target uses IPv4, the other IPv6; needs MODE_FULL_NAT */
+	MODE_CROSS_FAMILY = 4,	 /* the client uses IPv4 and the target IPv6, or vice versa; needs MODE_FULL_NAT */
 	MODE_PROXY_V1 = 8,	 /* the target first receives a PROXY protocol header */
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
@@ -132,7 +132,11 @@ struct flow {
 	__be32 address; /* the target's address */
 	__be16 port;	/* the target's port */
 	__u16 target;	/* the target's index in the maps "targets" and "target_counters" */
-	__u32 seen;	/* when the last packet passed, updated once a second; in FLOW_SHADOWED, when the peer last reported the flow */
+	/*
+	 * When the flow's last packet passed, updated once a second. For a replica of a peer's flow (FLOW_SHADOWED),
+	 * this is the time when the peer last reported the flow.
+	 */
+	__u32 seen;
 	/*
 	 * When the flow began. The field is set to the current time again when the PROXY header is sent, and when a TCP
 	 * flow completes its handshake.
@@ -304,8 +308,9 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * The client address that the target sees in this health check, if the VIP is IPv4 and the target IPv6 or the
-	 * reverse. The health check acts as the client, so this is an address of this host, in the VIP's family.
+	 * The client address that the target sees in this health check. It is used only if the VIP and the target have
+	 * different address families. The health check acts as the client, so this is an address of this host, in the
+	 * VIP's family.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

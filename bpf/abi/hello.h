@@ -112,7 +112,11 @@ struct span {
 WEIR_ASSERT_SIZE(struct span, 4);
 
 #define HELLO_ROOM 17408 /* the buffer size: the largest TLS record, plus 1 KB for PROXY and record headers */
-#define HELLO_PART 1464	 /* the maximum size of one copy; the buffer has this many spare bytes for the BPF verifier */
+/*
+ * The maximum number of bytes that are copied to or from the buffer at once. The buffer has this many spare bytes at
+ * its end, so that the BPF verifier can see that a copy stays in bounds.
+ */
+#define HELLO_PART 1464
 #define HELLO_SPANS 8
 #define HELLO_WAYS 16
 #define HELLO_EVICTED_NOTES 128
@@ -195,7 +199,7 @@ struct hello_scratch {
 	__u32 way;
 	__u32 proxy;	    /* proxy, flags and timeout are copied from the listener, if the packet is from a client */
 	__u32 flags;	    /* enum service_flag */
-	__u32 timeout;	    /* :hello-timeout-ms in jiffies */
+	__u32 timeout;	    /* how long to wait for the ClientHello (:hello-timeout-ms), in jiffies */
 	__u32 transport;    /* the offset of the TCP header in the packet that has arrived */
 	__u32 reason;	    /* the enum reason to count if the packet is answered or dropped */
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */

@@ -164,8 +164,10 @@ struct {
 } target_limits SEC(".maps");
 
 /*
- * The time, in jiffies, when another host last announced one of this host's addresses by ARP or neighbour discovery.
- * For a key with a neighbour's MAC, the time of that neighbour's first request. See two_masters.h. Writer: data path.
+ * Timestamps, in jiffies, for handling two VRRP masters; see two_masters.h. Writer: data path.
+ *
+ * - A key without a MAC: when another host last announced one of this host's addresses, by ARP or neighbour discovery.
+ * - A key with a neighbour's MAC: when that neighbour first asked for the address after the announcement.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
@@ -263,7 +265,7 @@ static __always_inline struct expiry *expiry_find(void)
 	return bpf_map_lookup_elem(&expiry_state, &zero);
 }
 
-/* Returns NULL if the proxy has no options. */
+/* Returns a proxy's options, or NULL if it has none. Skips the lookup if the map is empty. */
 static __always_inline const struct proxy_options *options_of(__u32 proxy, const struct settings *settings)
 {
 	return settings->proxy_options ? bpf_map_lookup_elem(&proxy_options, &proxy) : NULL;

@@ -41,9 +41,9 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * 0, or the ID of a proxy that used to listen on the interface. The data path always looks an interface up with
-	 * 0 here. The additional keys with proxy IDs are only for user space, which reads them after a restart to learn
-	 * which proxies used the interface.
+	 * 0, or the ID of a proxy that used to listen on the interface. The data path uses only the keys in which this
+	 * field is 0. The keys with proxy IDs are for user space: after a restart, they tell it which proxies used the
+	 * interface.
 	 */
 	__u32 proxy;
 };
@@ -131,19 +131,19 @@ struct settings {
 	/*
 	 * The number of flows at which the table counts as nearly full. Weir then saves space in two ways:
 	 *
-	 * - If the total number of flows reaches it, new UDP and direct server return (DSR) flows get no permanent
-	 *   record. They are still forwarded, but their records can be evicted.
-	 * - If the TCP flows of the NAT modes alone reach it, a flow expires early after its client's RST. Normally
-	 *   such a flow keeps its full timeout, because the RST may be forged.
+	 * - If the total number of flows reaches this limit, new UDP and direct server return (DSR) flows get no
+	 *   permanent record. They are still forwarded, but their records can be evicted.
+	 * - If the number of TCP flows that use NAT reaches this limit, a flow expires early after its client's RST.
+	 *   Normally such a flow keeps its full timeout, because the RST may be forged.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
 	/* Nonzero if this node replicates its flows to peers. FINs and RSTs then cause an EVENT_CLOSE_FLAGS. */
 	__u32 replicates;
 	/*
-	 * A 128-bit filter that quickly recognizes packets for other hosts. Each IP address hashes to one bit (the hash
-	 * is the XOR of its bytes). User space clears the bit of every address that is or was a VIP or a NAT source
-	 * address. So if the bit of an address is still set, the address is neither.
+	 * A 128-bit filter that quickly recognizes packets for other hosts. Each IP address maps to one bit, by the XOR
+	 * of its bytes. A set bit means that the address is certainly not a VIP or a NAT source address. User space
+	 * clears the bits of all current and former VIPs and NAT source addresses.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */

@@ -141,13 +141,13 @@
 	X(HELLO_TAKEN, 51, TAKEN, HARMLESS, "Packets of connections that are waiting for their target. A few per connection are normal.") \
 	/* The ClientHello could not be read, and the listener has :when-no-name :reject; the client gets an RST. */ \
 	X(HELLO_REJECTED, 52, DROPPED_ELSEWHERE, HARMLESS, "Clients sent no readable hello in time, and were reset because of :when-no-name :reject.") \
-	/* None of the source ports that were tried was available. */ \
+	/* Weir tried several source ports, but found no free one. */ \
 	X(NO_SOURCE_PORT, 53, DROPPED, BAD, "All source ports to a target are in use: add an address to :source-addresses.") \
 	/* A full NAT or DSR packet has no route, or has a route that only the kernel's stack can use. */ \
 	X(UNROUTABLE, 54, DROPPED, BAD, "In full NAT or direct server return, the data path has no usable route to the target or client.") \
 	/* \
-	 * A full NAT or DSR packet exceeds the path MTU. This reason also counts ICMP errors that are dropped \
-	 * because they report an MTU below 1280 to a full NAT target; see mode_may_report_mtu(). \
+	 * A full NAT or DSR packet exceeds the path MTU. Weir also uses this reason when it drops an ICMP error that \
+	 * would report an MTU below 1280 to a full NAT target; see mode_may_report_mtu(). \
 	 */ \
 	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT or direct server return that exceed the path MTU. The senders got an ICMP error.") \
 	/* The TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error. */ \
@@ -168,7 +168,7 @@
 	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
 	/* An :allow or :deny list refuses the client. */ \
 	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \
-	/* Every eligible target, or the one that persistence has stored for the client, is at its :max-connections. */ \
+	/* All targets that this client may use are at :max-connections. Session persistence may allow only one. */ \
 	X(TARGET_FULL, 62, DROPPED, WARN, "New connections found no target below its :max-connections: raise it, or add a target.") \
 	/* A target refused a SYN. The connection can be retried on another target. */ \
 	X(SYN_REFUSED, 63, DROPPED, WARN, "Targets refused new connections, which then went to others: see which target is down.") \

@@ -119,8 +119,8 @@ WEIR_ASSERT_SIZE(struct group, 8);
 struct answer {
 	__u64 full_at; /* when the token bucket that limits ICMP errors will be full again, see select/limit.h */
 	/*
-	 * The IP packet, at most 1,280 bytes. The array is larger to satisfy the verifier, which knows only that a
-	 * length has been masked with ANSWER_LENGTHS - 1.
+	 * The IP packet, at most 1,280 bytes. The verifier does not know that limit. It knows only that a length is
+	 * below ANSWER_LENGTHS, so the array must be larger.
 	 */
 	__u8 packet[ANSWER_LENGTHS + 120];
 };
@@ -130,8 +130,8 @@ WEIR_ASSERT_SIZE(struct answer, 2176);
  * The bits of the port filter, a bitmap of the ports that Weir uses. Weir handles a packet only if it goes to a
  * listener's port or comes from a target's port. Other packets need no further map lookups.
  *
- * Each port has four bits. They start at bit 4 * (port % 16) of the word with the index port / 16. The bits of port 0
- * stand for targets that are configured without a port.
+ * Each port has four bits, so a 64-bit word holds 16 ports. A port's bits are in word (port / 16), and start at bit 4 *
+ * (port % 16). A target that is configured without a port uses the bits of port 0.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

@@ -92,7 +92,7 @@ struct target_counters {
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
 	__u64 connections;	  /* the total number of flows that were ever established */
-	__s64 active;		  /* the current number of established and closing flows; for open connections, see struct load */
+	__s64 active;		  /* the current number of established and closing flows; load.active counts only open connections */
 	/*
 	 * The current number of flows that are not established yet. A flow also stays half open after its handshake if
 	 * the flow table has no room for another established flow.
@@ -130,8 +130,8 @@ struct connection_counts {
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	/*
-	 * The traffic and handshakes between this proxy and this target. The first two proxies that use a target are
-	 * counted in struct target_counters instead, which is faster. These fields serve any further proxies.
+	 * The traffic and handshake counters for this pair of proxy and target. They are used only from a target's
+	 * third proxy on. The first two proxies are counted in struct target_counters, which is faster.
 	 */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;

@@ -44,18 +44,18 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
-	else /* the old confirmed flow is stale, because its target has accepted a new connection in its place */
+	else /* this confirmed flow is over: its target has accepted a new connection from the same client port */
 		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
 }
 
 struct conflicts {
 	enum confirm_result result;
 	/*
-	 * How many records this client address and port already has, not counting half-open ones. The records are
+	 * The number of existing records with this client address and port, except half-open ones. The records are
 	 * matched by hash only. The count is used to enforce the limit UDP_FLOWS_OF_PORT.
 	 */
 	__u32 unevictable;
-	/* With CONFIRM_AFTER_CLEANUP, these two fields hold the first 8 bytes and the id of the record to remove. */
+	/* For CONFIRM_AFTER_CLEANUP, the record to remove: "obsolete" is its id, "obsolete_word" its first 8 bytes. */
 	__u64 obsolete_word;
 	__u64 obsolete;
 };
@@ -175,7 +175,10 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	/* Skip the search for conflicts if this half-open flow is the only flow from its client address and port. */
+	/*
+	 * "states" has a bit for each state that the flows from this client address and port may be in. If all these
+	 * flows are half open, there is no conflict to search for.
+	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
@@ -194,9 +197,9 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * For TCP, flow->created moves to the end of the handshake. A UDP flow keeps its original time, or it could
-	 * look newer than flows that began after it. That would mislead session persistence, which uses the target of a
-	 * client's newest flow.
+	 * When a TCP handshake completes, flow->created is reset to the current time. For UDP it is not reset, because
+	 * the flow could then look newer than flows that began after it. The order matters for session persistence,
+	 * which uses the target of a client's newest flow.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -279,7 +282,10 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	}
 	if (state == FLOW_SHADOWED)
 		count_reason(REASON_PROMOTED);
-	/* Allocate the flow's element in the map "totals" now, so that a lack of memory is reported early. */
+	/*
+	 * Create the flow's element in the map "totals" before it is needed. If memory is short, the counter
+	 * REASON_NO_MEMORY then shows the problem at once.
+	 */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 	return result;

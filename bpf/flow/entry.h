@@ -17,7 +17,7 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 	const struct flow_home home = flow_home(settings, 0, entry->flow.family, entry->addresses.client,
 						entry->flow.client_port, entry->flow.protocol);
 
-	/* Copy each field. To copy the whole struct, the compiler would pack the fields and then unpack them. */
+	/* Copy field by field. A struct assignment would make the compiler pack the fields and unpack them again. */
 	entry->home.bucket = home.bucket;
 	entry->home.tag = home.tag;
 	entry->home.way = home.way;

@@ -100,8 +100,8 @@ static __always_inline void count_failure(struct failure_key key)
 }
 
 /*
- * Counts and reports a failed connection, only once. "attempt" is an ID for recognizing repeats. It must be the same
- * for all packets of a connection, and must differ for the next connection from the same port.
+ * Counts and reports a failed connection, unless it was already counted. "attempt" identifies the connection: the value
+ * must be the same for all of its packets, and must differ for the next connection from the same port.
  */
 __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failure_kind kind, enum reason reason,
 			      __u32 attempt)

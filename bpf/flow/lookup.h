@@ -149,10 +149,10 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 /* The fast path's lookup key: two 64-bit words that are compared with the start of a record. */
 struct short_key {
 	__u64 client; /* the client's address and port */
-	__u64 end; /* the address and port of the VIP (for a reply, of the target), the protocol and the family */
+	__u64 end; /* the VIP's address and port, the protocol and the family. For a reply, the target replaces the VIP */
 };
 
-/* Returns the short_key.end of a flow. */
+/* Computes the field "end" of struct short_key for a flow. */
 static __always_inline __u64 short_key_end(const struct flow *flow, enum direction direction)
 {
 	const __u64 end = direction == DIRECTION_FORWARD ? flow->vip | (__u64)flow->vip_port << 32 :
@@ -186,9 +186,9 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 		return false;
 	end = word_at(found->flow, offsetof(struct flow, vip));
 	/*
-	 * A reply cannot match a full-NAT or DSR flow here (flow->source is not 0 for those). This lookup expects
-	 * replies that are addressed to the client. Full-NAT replies go to the translated source address instead, and
-	 * DSR replies bypass this host.
+	 * This lookup is only for replies that are addressed to the client. So skip full NAT flows, whose replies go to
+	 * the NAT source address. Also skip DSR flows, whose replies bypass this host. Both kinds have a nonzero
+	 * flow->source.
 	 */
 	if (direction == DIRECTION_REPLY && found->flow->source)
 		return false;
@@ -198,14 +198,16 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 }
 
 /*
- * Looks up a flow in its home bucket, for the fast path. It tries at most four positions: the one that the hash
- * selects, the adjacent one, and two whose hash tag matches. It can therefore miss a flow, and it can find an old
- * record of the same client. So if it finds no record in the expected state, the caller must use the general lookup.
+ * Looks up a flow in its home bucket, for the fast path. For speed, it tries at most four positions in the bucket:
+ * - the position that the hash selects, and the position next to it;
+ * - two positions whose tag (a short hash) matches.
+ *
+ * So this lookup can miss a flow, or find an old record of the same client. If it finds no record in the right state,
+ * the caller must use the general lookup.
  *
  * Only 32 bits of each address are compared. For IPv6, the caller must compare the full addresses.
  *
- * "expected" is the caller's guess whether the record is IPv4 or IPv6; see record_family(). The guess decides which
- * positions are tried first.
+ * "expected" is the record's likely address family; see record_family(). It decides which positions are tried first.
  */
 static __always_inline bool flow_find_quickly(struct found_flow *found, struct flow_bucket *bucket,
 					      const struct flow_home *home, const struct short_key *key,

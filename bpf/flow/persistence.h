@@ -13,7 +13,7 @@
 #include "flow/table.h"
 #include "select/persistence_key.h"
 
-#define LEASE_SECONDS 6 /* added to an entry's timeout, so that it lasts until the next flow scan renews it */
+#define LEASE_SECONDS 6 /* extra lifetime, so that an entry lasts until the next flow scan renews it */
 /*
  * The periodic scan of the flow table renews the session persistence entries. An entry must not expire between two
  * scans, and a larger table takes longer to scan. So an entry's timeout is extended by one second for every
@@ -68,10 +68,14 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * In two cases, keep the stored entry and only extend its lifetime:
-		 * - The entry already points to this flow's server.
-		 * - An operator has cleared the entry (family is 0) since this flow began. If the cleared entry expired
-		 *   while the flow is alive, the next scan would bind the client to the old server again.
+		 * In two cases, keep the stored entry and only extend its lifetime.
+		 *
+		 * 1. The entry already has this flow's server address. (But a newer flow to another port replaces the
+		 * entry.)
+		 *
+		 * 2. An operator cleared the entry after this flow began; a cleared entry has family 0. The cleared
+		 * entry must last as long as the flow. Otherwise the next scan would bind the client to the old server
+		 * again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

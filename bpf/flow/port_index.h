@@ -89,8 +89,8 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 }
 
 /*
- * Whether a reply, described by "key", is addressed to the flow's source NAT address. "vip" is the flow's VIP, and
- * "words" is its length in 32-bit words.
+ * Whether a reply is addressed to the flow's source NAT address. "key" holds the reply's addresses. "vip" is the flow's
+ * VIP, and "words" is the VIP's length in 32-bit words.
  */
 static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
 				       const struct flow_key *key)
@@ -302,7 +302,10 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 
 	if (!key || !set)
 		return NO_SLOT;
-	/* Read the counter with a compare-and-swap, because the CPU could delay a plain load past the search. */
+	/*
+	 * The reservation counter must be read before the search. The CPU could reorder a plain load, so use a
+	 * compare-and-swap.
+	 */
 	reservations = __sync_val_compare_and_swap(&set->reservations, 0, 0);
 	position = port_search(key);
 	if (position < 0)

@@ -30,9 +30,11 @@ static __always_inline void probe_inherited(struct flow *flow)
 /*
  * Restarts the keepalive probes of a flow that this node took over from another node. Call this on a FIN or an RST.
  *
- * For example, the client sent its FIN before the takeover, so this node missed it. The first probes revealed nothing,
- * because a half-closed connection still answers them. Now the target sends its FIN too. The connection is then gone,
- * but this node has seen only one FIN, so it needs new probes to find that out.
+ * This node may have missed a FIN before the takeover. For example:
+ * 1. The client sends its FIN through the other node. Then this node takes over the flow.
+ * 2. This node sends probes. They reveal nothing, because a half-closed connection still answers them.
+ * 3. The target sends its FIN, which closes the connection. This node has seen only one FIN, so it must probe again to
+ * find out that the connection is closed.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {

@@ -63,8 +63,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * With a timeout of 1.5 s, only the client's second retransmission goes to another target. That SYN can arrive
-	 * as late as 3 s after the first one. So allow the extra second only if a half-open flow lives that long.
+	 * Session persistence raises the timeout from 0.5 s to 1.5 s. The retry then happens on the client's third SYN,
+	 * which can arrive up to 3 s after the first. So raise the timeout only if a half-open flow lives that long.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);

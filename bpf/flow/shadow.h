@@ -11,8 +11,8 @@
 #include "select/listener.h"
 
 /*
- * Whether the flow's listener forwards to the same port that the client connected to, unless the target has a port of
- * its own. Listeners with several ports work this way: for example, VIP:8001 goes to port 8001 of the target.
+ * Whether the flow's listener keeps the destination port: for example, VIP:8001 goes to port 8001 of the target.
+ * Listeners with several ports work this way. A target that is configured with a port still uses that port.
  */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
@@ -38,8 +38,9 @@ static __always_inline void shadow_infer_header(struct flow_entry *entry)
 /*
  * Looks up this node's index for the target of a replicated flow. Returns false if this node has no such target.
  *
- * A flow from VIP:80 to 10.0.0.1:80 can match two targets: 10.0.0.1:80, and 10.0.0.1:any, which keeps the port. If both
- * are configured, a listener with several ports gets 10.0.0.1:any, and a listener with one port gets 10.0.0.1:80.
+ * A target without a port, written "10.0.0.1:any", uses the port that the client connected to. So a flow from VIP:80 to
+ * 10.0.0.1:80 matches both "10.0.0.1:80" and "10.0.0.1:any". If both are configured, the flow's listener decides:
+ * "10.0.0.1:any" is chosen if the listener has several ports, and "10.0.0.1:80" otherwise.
  */
 __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {

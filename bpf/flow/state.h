@@ -240,7 +240,8 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 
 #pragma clang loop unroll(disable)
 	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
-		barrier_var(event); /* saves BPF stack: the compiler would precompute a result for each event */
+		/* Without these barriers, the compiler precomputes a result for each event, which wastes BPF stack. */
+		barrier_var(event);
 		barrier_var(added);
 		current = flow_word(flow);
 		next = flow_next(current, event, added);
@@ -309,8 +310,8 @@ static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word,
 }
 
 /*
- * Returns the idle timeout, in jiffies, for a flow that has completed its handshake. A flow that exceeds the timeout
- * may stay in the flow table, in the state FLOW_SILENT, as long as the table has room.
+ * Returns the idle timeout, in jiffies, for a flow that has completed its handshake. The timeout does not always remove
+ * the flow: an idle flow may stay in the state FLOW_SILENT as long as the flow table has room.
  */
 __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 {

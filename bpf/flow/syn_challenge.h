@@ -32,11 +32,12 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns the slot in which a client address is marked as verified. Sets *present to the mark for the current time,
- * which is hash(address) + time / PROOF_SECONDS.
+ * Returns the slot that records when a client address was verified. Sets *present to hash(address) + current period,
+ * where a period lasts PROOF_SECONDS.
  *
- * To mark the address, the caller stores *present in the slot. To test it, the caller subtracts the slot from *present.
- * The hashes cancel out if the address is the same, which leaves the mark's age in periods of PROOF_SECONDS.
+ * To record the address as verified, the caller stores *present in the slot. To check the address later, the caller
+ * computes *present - *slot. If the slot was written for the same address, the two hashes cancel out. The result is
+ * then the number of periods since the verification.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

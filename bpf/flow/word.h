@@ -63,7 +63,8 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 {
 	__u64 difference = (word ^ other) << 16;
 
-	barrier_var(difference); /* the compiler would replace the shift with a 64-bit mask, which needs a register */
+	/* Stop the compiler from replacing the shift with a 64-bit mask, because the mask would need an extra register. */
+	barrier_var(difference);
 	return !difference;
 }
 

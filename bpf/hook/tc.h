@@ -110,9 +110,11 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * skb->csum is a sum over the whole packet, and must no longer include the old IP header. Overwriting the
-	 * header with zeros achieves that, because BPF_F_RECOMPUTE_CSUM updates the sum. An intact IPv4 header already
-	 * sums to zero. So IPv4 needs this step only if the header has just lost its options.
+	 * skb->csum is a sum over the whole packet. To remove the old IP header from that sum, overwrite the header
+	 * with zeros; BPF_F_RECOMPUTE_CSUM then updates the sum.
+	 *
+	 * IPv4 can usually skip this step, because a valid IPv4 header already sums to zero. That is no longer true if
+	 * the call above has removed IP options from the header.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :

@@ -71,8 +71,8 @@ static __always_inline void checksum_write(__sum16 *check, const struct packet *
 	if (unlikely(is_udp(packet) && !*check))
 		return;
 	/*
-	 * In UDP 0 means "no checksum", so a sum of 0 is sent as 0xffff (RFC 768). TCP accepts both. Subtracting the
-	 * delta gives the result of checksum_apply(), but never 0.
+	 * In UDP, a checksum of 0 means "no checksum", so 0xffff must be sent instead (RFC 768). TCP accepts both
+	 * values. The formula below is equivalent to checksum_apply(), except that it yields 0xffff instead of 0.
 	 */
 	*check = checksum_fold(*check + (__u64)~delta);
 }

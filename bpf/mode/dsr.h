@@ -23,8 +23,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of a client's first TCP window, in bytes. Any ACK with a sequence number in this window confirms a
- * half-open flow, because the ACK that ends the handshake may have been lost.
+ * The assumed size of a client's first TCP window, in bytes. The ACK that ends the handshake may be lost. So a later
+ * ACK also confirms the half-open flow, if its sequence number is within this window.
  */
 #define FIRST_WINDOW 65536
 
@@ -46,11 +46,11 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Weir treats two flows as conflicting if the same reply would match both. That happens if one client port
-	 * reaches the same target through two VIPs. DSR must allow this, because its replies never come here.
+	 * One client port may reach the same target through two VIPs. Weir normally treats those two flows as a
+	 * conflict, because a reply would match both. With DSR that is harmless, because replies bypass this host.
 	 *
-	 * So make the flow look as if it used source NAT, with the VIP as its source address and with source_port still
-	 * 0. No real reply goes to port 0, so no reply matches the flow.
+	 * To avoid the conflict, make sure that no reply matches this flow. Mark the flow as using source NAT from the
+	 * VIP, and leave source_port at 0. No real reply goes to port 0.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

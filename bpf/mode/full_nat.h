@@ -56,13 +56,14 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host normally needs no source NAT, because its replies pass through the data path anyway.
-	 * Source NAT would even do harm: the kernel drops incoming packets that have a local source address.
+	 * A target on this host normally needs no source NAT, because its replies pass through the data path anyway. Source NAT would even
+	 * do harm: the kernel drops incoming packets that have a local source address.
 	 *
-	 * The exception is a client that has the same address as the target. For example, a Kubernetes node calls its
-	 * own API server through the VIP. If the VIP later moves to a peer, the client's packets go to that peer and
-	 * come back to this host. Without source NAT, they would arrive with a local source address and be dropped. A
-	 * client with a loopback address is safe, because its packets never leave this host.
+	 * The exception is a client that has the same address as the target, such as a Kubernetes node that calls its own API server
+	 * through the VIP. Suppose that the VIP later moves to a peer. The client's packets then go to that peer, which forwards them back
+	 * to this host. Without source NAT, they would arrive with a local source address and be dropped.
+	 *
+	 * A client with a loopback address needs no such exception, because its packets never leave this host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -150,8 +151,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * The lookup needs the VIP only if the flow uses the VIP as its NAT source address. In that case the reply is
-	 * addressed to the VIP, so take the VIP from the reply's destination.
+	 * The check below needs the VIP only if the VIP is the flow's NAT source address. A reply is then addressed to the VIP, so the
+	 * reply's destination can serve as the VIP.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -211,9 +212,9 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client has sent a packet too early, so that the target could take it for part of another connection. NAT
- * source ports are reused, so the target may still have the connection of the port's previous user. A SYN-ACK from the
- * target proves that this old connection is gone. Until then, only a SYN or an RST is safe to forward.
+ * Whether a client's packet could reach an old connection at the target. NAT source ports are reused, so the target may still have an old
+ * connection on this flow's port. A SYN-ACK from the target proves that the old connection is gone. Until that SYN-ACK arrives, only a SYN
+ * or an RST is safe to forward.
  *
  * In the other direction, is_direct_reply() recognizes the packets that the target sends on such an old connection.
  */

@@ -206,9 +206,11 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether a client's packet on an established PROXY protocol flow is unsafe to forward. If the target has closed its
- * socket, SYN cookies let the packet open a new connection, in which the client could forge the PROXY header. So the
- * caller sends a probe instead of the packet, to test whether the socket still exists. See mode/proxy_guard.h.
+ * Whether a client's packet on an established PROXY protocol flow is unsafe to forward.
+ *
+ * The target may have closed its socket. It could then accept the packet as the ACK of a SYN cookie, and open a new
+ * connection. In that connection, the client could forge the PROXY header. So the caller sends a probe instead of the
+ * packet, to test whether the socket still exists. See mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {

@@ -11,8 +11,8 @@
 #include "mode/splice.h"
 
 /*
- * Builds the lookup key for a packet that contains the client's real address. That is true of every packet except a
- * target's reply in full NAT mode.
+ * Builds the lookup key for a packet that contains the client's real address. Do not use this for a target's reply in
+ * full NAT mode, which is the only packet without that address.
  */
 static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
 					   enum direction direction, const struct settings *settings)
@@ -53,8 +53,8 @@ static __always_inline bool mode_proxies_handshake(const struct flow *flow)
 }
 
 /*
- * Whether this host answers a listener's SYNs itself, as it does for SNI routing. Such a listener cannot take over a
- * connection whose handshake it did not see.
+ * Whether Weir itself answers the SYNs that clients send to this listener, as it does for SNI routing. Such a listener
+ * cannot adopt an open connection without having seen its handshake.
  */
 static __always_inline bool mode_proxies_listener(const struct service *service)
 {

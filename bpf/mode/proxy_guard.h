@@ -65,17 +65,17 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * FLOW_GUEST_CLOSING means that the target has sent a FIN on a connection for which the table had no room. Such
-	 * a flow does not record when the FIN was sent, so measure the time from the start of the flow instead.
+	 * In the state FLOW_GUEST_CLOSING, the target has sent a FIN, but the flow is still stored as half open because
+	 * the flow table was full. The time of the FIN was not recorded, so measure from the start of the flow instead.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * Both ends have sent a FIN. The target's socket may be gone in three cases:
+	 * If both ends have sent a FIN, the target's socket may be gone in three cases:
 	 * - The target has acknowledged the client's FIN, which completes the close (FLOW_CLOSED_BY_TARGET).
-	 * - The target may have done so without the data path noticing (GUARD_FIN_TRUSTED is not set).
+	 * - The data path may have missed the target's ACK of that FIN (GUARD_FIN_TRUSTED is not set).
 	 * - The client has sent a new SYN from the same port, which ends the target's TIME-WAIT (FLOW_REOPENING).
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
@@ -104,8 +104,9 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Records whether the data path will recognize the target's ACK of a client's FIN (GUARD_FIN_TRUSTED). To recognize
- * that ACK, it must know the FIN's sequence number. Call this function before the FIN is applied to the flow.
+ * Updates GUARD_FIN_TRUSTED when the client sends a FIN. The flag means that the data path will recognize the target's
+ * ACK of this FIN. That normally requires the FIN's sequence number. Call this function before the FIN is applied to
+ * the flow.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -113,12 +114,18 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 	const bool is_known = tcp && !is_spliced(flow) && !(packet->flags & PACKET_FIRST_FRAGMENT);
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
-		/* This is the first FIN. If the target has closed first, the sequence number is not needed. */
+		/*
+		 * This is the client's first FIN. If the target has already sent its own FIN, the data path can
+		 * recognize the target's ACK without knowing this sequence number.
+		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
 	} else if (!is_spliced(flow) && (!is_known || bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1 !=
 							      flow->fin_acknowledgment)) {
-		/* A repeated FIN has another or unknown sequence number, so it is unclear which ACK to expect. */
+		/*
+		 * The client has repeated its FIN with a different or unknown sequence number. So it is unclear which
+		 * ACK to expect from the target.
+		 */
 		flow->answered &= ~GUARD_FIN_TRUSTED;
 	}
 }
@@ -152,8 +159,9 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Any nonzero value marks the probe as sent. But may_be_closed() also reads this field as the time of the
-	 * target's FIN (GUARD_FIN_AGE). That time is unknown here, so store 1, the earliest and therefore safest time.
+	 * Mark the probe as sent, by making flow.answered nonzero. may_be_closed() also reads this field, as the time
+	 * of the target's FIN (GUARD_FIN_AGE). That time is unknown here. So store 1, which stands for the earliest
+	 * possible time and is the safest guess.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

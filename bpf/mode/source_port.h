@@ -21,8 +21,8 @@
 
 /*
  * How many source ports are tried for a new flow. Many tries may be needed if most ports are in TIME-WAIT at the
- * target. A SYN can safely reuse such a port only if the SYN's sequence number is ahead of the previous connection's.
- * Fewer than half of the ports in TIME-WAIT meet this condition.
+ * target. Such a port is safe to reuse only if the new SYN has a higher sequence number than the old connection. That
+ * is true for fewer than half of these ports.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries without an unused port, a recently used port is accepted */
@@ -52,7 +52,7 @@ enum port_cost {
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
 	PORT_SILENT, /* the port is taken from a connection that has timed out or that the client has reset */
-	PORT_HALF_OPEN, /* an unfinished handshake, whose SYN may have been forged, loses the port */
+	PORT_HALF_OPEN, /* the port is taken from an unfinished handshake, whose SYN may have been forged */
 	PORT_BUSY,
 };
 
@@ -82,8 +82,8 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
  * Returns the cost of reusing a source port that the target may still hold in TIME-WAIT. The target accepts the new SYN
  * only if "sequence", the SYN's sequence number, is above the closed connection's last sequence number.
  *
- * Only the top 5 bits of the two numbers can be compared, because "slot" stores no more. The stored bits may also be
- * too low, if the closed connection sent more data later. So the SYN must be ahead by at least 2 in these bits.
+ * "slot" stores only the top 5 bits of the old sequence number. That 5-bit value may be too low, if the connection sent
+ * more data after the value was stored. So the top 5 bits of "sequence" must exceed the value by at least 2.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -124,8 +124,9 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
  * Whether to avoid a source NAT port because a listener has the same port number. The target's replies to that port
  * could be mistaken for client packets. Call this only for a port that some listener uses.
  *
- * Such a port is normally avoided on all addresses. But a listener's port range could cover most source ports. So a
- * port that may be in a range is avoided only if the listener's VIP is also the flow's source NAT address.
+ * Such a port is normally avoided, whatever the listener's VIP is. For listeners with a port range, that rule could
+ * exclude most source ports. So if the port may belong to a range, it is avoided only if the listener's VIP is also the
+ * flow's source NAT address.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -212,13 +213,14 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Picks one of two candidates from the port search: the least harmful port ("cheapest", see enum port_cost), or the
- * port of the longest-idle half-open flow ("oldest"). "cheapest" wins if it harms no connection, that is, up to
- * PORT_TIME_WAIT. Otherwise the half-open flow loses its port in any of these cases:
+ * Picks the result of a port search from two candidates. choice->cheapest is the port with the lowest cost (see enum
+ * port_cost). choice->oldest is the port of the half-open flow that has been idle the longest.
  *
- * - There is a SYN flood, so the flow is probably forged. This lets real but idle connections keep their ports.
- * - The flow has been idle for more than HANDSHAKE_SECONDS.
- * - "cheapest" belongs to a half-open flow too.
+ * The cheapest port is picked if it harms no connection, which means that its cost is at most PORT_TIME_WAIT. Otherwise
+ * the half-open flow's port is picked in any of these cases:
+ * - There is a SYN flood, so the half-open flow is probably forged. Real but idle connections then keep their ports.
+ * - The half-open flow has been idle for more than HANDSHAKE_SECONDS.
+ * - The cheapest port belongs to a half-open flow too.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -232,10 +234,11 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a source port by ending the flow that holds it. "most" is the greatest harm (enum port_cost) that this may do.
+ * Frees a source port by ending the flow that holds it, unless the cost (enum port_cost) would be higher than "most".
  *
- * "id" is the flow that needs the port, or NO_FLOW for a new connection. An existing flow comes from a peer or from
- * before an upgrade, and cannot switch to another port. So for such a flow, "most" protects only established holders.
+ * "id" is the flow that needs the port, or NO_FLOW for a new connection. A flow with an id comes from a peer or from
+ * before an upgrade, so it cannot switch to another port. It may therefore ignore the cost limit, unless the port's
+ * current holder is an established flow.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -277,8 +280,8 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 
 /*
  * Combines the current jiffy and the flow's target into one number. port_choose() stores this number when it detects a
- * SYN flood. If a later SYN yields the same number, it goes to the flooded target within the same jiffy. port_choose()
- * can then skip the port search for an unverified client, and return NEEDS_PROOF at once.
+ * SYN flood. Any further SYN to the same target in the same jiffy yields the same number. If the client of that SYN is
+ * unverified, port_choose() skips the port search and returns NEEDS_PROOF at once.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

@@ -6,9 +6,10 @@
  * fields of the flow record:
  *
  * - sequence_offset: Weir's initial sequence number minus the target's.
- * - scales, low four bits: the target's window scale plus 1. Used to convert the target's windows for the client.
- * - scales, high four bits: the client's window scale if the target does not support scaling, and otherwise 0. Used to
- *   convert the client's windows for such a target.
+ * - scales: two values of four bits each.
+ *   - The low bits hold the target's window scale plus 1. It is needed to convert the windows that the target sends.
+ *   - The high bits are normally 0. If the target does not support window scaling, they hold the client's window
+ *     scale. It is then needed to convert the windows that the client sends.
  *
  * Peers and later versions read these fields, so their meaning must not change.
  */

@@ -44,9 +44,9 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 }
 
 /*
- * Whether an upgrade can skip copying this flow. It can if the new table already has the same connection, or a newer
- * one from the same client port. If the new table has an older connection from that port, this function ends the older
- * connection and returns false.
+ * Whether an upgrade can skip copying this flow. The result depends on what the new table has for the same client port:
+ * - The same connection, or a newer connection: returns true.
+ * - An older connection: ends that connection, and returns false.
  */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
@@ -113,8 +113,9 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * For UDP, this field is a union member with another meaning: the time when the flow's target was last checked
-	 * (target_checked). Some older Weir versions did not set that time, so do not copy it during an upgrade.
+	 * In a UDP flow, "acknowledgment" shares its memory with "target_checked", the time when the flow's target was
+	 * last checked. Some older Weir versions did not set that time. So for UDP, set a new value instead of copying
+	 * the old value.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -25,8 +25,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 
 /*
  * Whether the local flow and the flow in a peer's report may have started at the same time. A report can arrive late,
- * so the age in the report can be too low. This function therefore adds MAX_REPORT_DELAY_SECONDS to the reported age,
- * and returns true unless the local flow is still older.
+ * which makes its flow appear too young. So the result is false only if the local flow's age exceeds the reported age
+ * by more than MAX_REPORT_DELAY_SECONDS.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)

@@ -190,7 +190,8 @@ __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct
 
 	/*
 	 * Build the quoted IP header at the start of the buffer, then move it behind the ICMP header. The quoted packet
-	 * travelled in the opposite direction to the error, so answer_ip_header() swaps the addresses.
+	 * travelled in the opposite direction to the error, so its addresses are the error's addresses, swapped.
+	 * answer_ip_header() does that swap.
 	 */
 	__builtin_memcpy(quoted.key.source, scratch->rewrite.source.address, sizeof(quoted.key.source));
 	__builtin_memcpy(quoted.key.destination, scratch->rewrite.destination.address, sizeof(quoted.key.destination));

@@ -135,9 +135,11 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether the rewrite changes a packet's source to an address of this host. Checks the own_addresses map first, and
- * then the routing table, because the map is not updated while the daemon is stopped. An unroutable address also counts
- * as local, because the route lookup cannot distinguish it from a local address.
+ * Whether the rewrite changes a packet's source to an address of this host.
+ *
+ * The own_addresses map is checked first. That map is not updated while the daemon is stopped, so a route lookup
+ * follows. The lookup gives the same result for a local address and for an address without a route, so both count as
+ * local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -178,7 +180,7 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 	result = fib_lookup(context, &fib);
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
 		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
-	else if (result >= 0) /* after an error, the hop stays HOP_UNRESOLVED */
+	else if (result >= 0) /* a negative result means that the call itself failed; the hop then stays HOP_UNRESOLVED */
 		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, family));
 }
 
@@ -277,8 +279,9 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
  * Reading the cache needs no lock. The reader copies the entry, hashes the copy, and compares the result with the
  * flow's hash. If the entry was replaced or is half written, the hashes differ, which counts as a cache miss.
  *
- * The flow record itself may also be reused for another client during the read. To detect that, the record stores the
- * hash XORed with the client's address and port. A reader that expects the old client then decodes a wrong hash.
+ * During the read, the flow record of client A may be reused for client B. To detect that, the record stores the hash
+ * XORed with its client's address and port. The reader undoes the XOR with A's address and port. If the record now
+ * belongs to B, this gives a wrong hash, and so a cache miss.
  */
 union hop_words {
 	struct hop hop;

@@ -86,10 +86,10 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 /*
  * Whether a target's reply must be passed to the kernel's stack without NAT. There are three cases:
  *
- * - The stack will reject the reply, and send an ICMP error to its source address. That address must still be the
- *   target's, so that the target gets the error.
- * - The program weir_egress will translate the reply later. This requires that the program runs on the outgoing
- *   interface, and that the reply is not tunnelled.
+ * - The stack will reject the reply with an ICMP error. The reply must keep the target's source address, so that the
+ *   error goes to the target.
+ * - The program weir_egress runs on the outgoing interface, and the reply is not tunnelled. That program will translate
+ *   the reply later.
  * - The VIP is an address of this host. A translated reply would have the VIP as its source, and the stack drops
  *   incoming packets with a local source address.
  */

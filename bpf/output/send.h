@@ -117,9 +117,9 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 }
 
 /*
- * Whether this fragment must go to the kernel's stack, because the next hop's MTU is below the incoming interface's.
- * The kernel (conntrack) may have to reassemble the datagram and split it into smaller fragments. So the kernel needs
- * every fragment, even one that fits the next hop's MTU.
+ * Whether this fragment must go to the kernel's stack. That is the case if the MTU of the next hop is smaller than the
+ * MTU of the incoming interface. The kernel (conntrack) may then have to reassemble the datagram and split it into
+ * smaller fragments. So the kernel needs every fragment, even one that fits the next hop's MTU.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {

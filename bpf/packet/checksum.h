@@ -18,8 +18,9 @@
 #define HOP_LIMIT_DELTA ((__u16)~bpf_htons(0x0001))
 
 /*
- * Folds a sum of up to 48 bits to 16 bits, with end-around carry. One multiplication does that: the factor has a 1 in
- * each 16-bit word, so the product's top word is the sum of all words, and the lower words supply the carries.
+ * Folds a sum of up to 48 bits to 16 bits, with end-around carry. Multiplying by 0x0001000100010001 adds up all 16-bit
+ * words of the sum in the top 16 bits of the product. The carries from the product's lower bits are added there too,
+ * and act as the end-around carry.
  */
 static __always_inline __u16 checksum_fold(__u64 sum)
 {

@@ -68,8 +68,8 @@ static __always_inline __u32 min_u32(__u32 one, __u32 other)
 }
 
 /*
- * The minimum of two numbers below 2^31. It has no branch, because in a loop the verifier would follow both paths in
- * each iteration.
+ * Returns the minimum of two numbers below 2^31, without a branch. A branch inside a loop is costly to verify, because
+ * the verifier follows both of its paths in each iteration.
  */
 static __always_inline __u32 branchless_min(__u32 one, __u32 other)
 {

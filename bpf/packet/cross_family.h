@@ -17,10 +17,10 @@
 #define IPV4_PAYLOAD_MAX (0xffff - sizeof(struct iphdr))
 
 /*
- * Returns the largest size that a packet may have before translation, in order to fit "mtu" afterwards.
+ * Returns the maximum size before translation at which a packet still fits "mtu" after translation.
  *
- * For an IPv4 packet without DF, "mtu" is capped at the minimum IPv6 MTU (RFC 7915 section 4). Its sender relies on
- * routers to fragment it, but IPv6 routers do not fragment.
+ * The sender of an IPv4 packet without the DF flag relies on routers to fragment the packet. IPv6 routers do not
+ * fragment. So for such a packet, "mtu" is capped at the minimum IPv6 MTU (RFC 7915 section 4).
  */
 static __always_inline __u16 mtu_before_translation(const struct packet *packet, __u32 mtu)
 {

@@ -80,8 +80,8 @@ static __always_inline bool ipv6_write(hook_context *context, const struct ip_fi
 /*
  * Writes the IP header and the EtherType. Returns false if the packet must be dropped.
  *
- * With CHECKSUM_COMPLETE, skb->csum holds the sum of the packet's bytes. The caller must ensure that this sum excludes
- * the bytes to be overwritten. This function only adds the new header to the sum.
+ * With CHECKSUM_COMPLETE, skb->csum holds the sum of the packet's bytes. This function adds the new header to that sum,
+ * but does not subtract the bytes that it overwrites. The caller must ensure that those bytes are not in the sum.
  */
 static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
 				     const __be32 *from, const __be32 *to)

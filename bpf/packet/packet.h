@@ -26,7 +26,7 @@ enum packet_flag {
 	PACKET_VLAN = 1,
 	PACKET_OPTIONS = 2,
 	PACKET_FIRST_FRAGMENT = 4,
-	PACKET_LATER_FRAGMENT = 8, /* a fragment other than the first, which has no transport header */
+	PACKET_LATER_FRAGMENT = 8, /* not the first fragment, so it has no transport header */
 	PACKET_DONT_FRAGMENT = 32, /* must not be fragmented in transit: IPv6, or IPv4 with DF */
 	PACKET_GSO = 16, /* will be cut into segments with packet.gso_size bytes of payload */
 	PACKET_MULTI_BUFFER = 128, /* the packet spans several XDP buffers */
@@ -122,8 +122,9 @@ static __always_inline bool is_fragment(const struct packet *packet)
 }
 
 /*
- * Whether this host may fragment the packet. The DF flag is ignored for IPv4 UDP from a client on this host. An ICMP
- * "fragmentation needed" would not help that client, because Linux learns no path MTU for the loopback interface.
+ * Whether this host may fragment the packet. Normally the DF flag forbids this, and the sender gets an ICMP
+ * "fragmentation needed" instead. That error would not help a client on this host, because Linux learns no path MTU for
+ * the loopback interface. So DF is ignored for IPv4 UDP from such a client.
  */
 static __always_inline bool allows_fragmentation(const struct packet *packet)
 {

@@ -248,8 +248,8 @@ static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 }
 
 /*
- * For speed, this function recognizes the loopback address ::1 by its first 32 bits. No other address in real use
- * starts with 32 zero bits.
+ * Whether this is an IPv6 header in which neither address is the loopback address ::1. For speed, only the first 32
+ * bits of each address are tested. No other address in real use starts with 32 zero bits.
  */
 static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {
@@ -306,10 +306,11 @@ static __always_inline void read_plain_headers(struct packet *packet, const void
 }
 
 /*
- * Parses the common case, 13 ns faster than parse_any(): unfragmented TCP or UDP without IP options or extension
- * headers. Returns a pointer to the frame, whose bounds have been checked up to the end of a TCP header. Returns NULL
- * for any other packet, and for loopback addresses, which output/guard.h must check. "family" must be a compile-time
- * constant.
+ * Parses the common case: unfragmented TCP or UDP without IP options or extension headers. This is 13 ns faster than
+ * parse_any(). "family" must be a compile-time constant.
+ *
+ * Returns a pointer to the frame, whose bounds have been checked up to the end of a TCP header. Returns NULL for any
+ * other packet. Also returns NULL if an address is a loopback address, because output/guard.h must check such packets.
  */
 static __always_inline void *parse_plain_family(hook_context *context, struct packet *packet, enum family family)
 {
@@ -320,7 +321,10 @@ static __always_inline void *parse_plain_family(hook_context *context, struct pa
 	if (!frame || ethertype(frame) != bpf_htons(family == FAMILY_V4 ? ETH_P_IP : ETH_P_IPV6) ||
 	    !(family == FAMILY_V4 ? is_plain_ipv4(frame + ETH_HLEN) : is_plain_ipv6(frame + ETH_HLEN)))
 		return NULL;
-	/* Leave *packet unchanged for other protocols, because parse_any() expects its ports to be 0. */
+	/*
+	 * Read into a temporary copy first. If the packet is not plain TCP or UDP, it goes to parse_any(), which
+	 * expects the ports in *packet to still be 0.
+	 */
 	read_plain_headers(&candidate, frame, family);
 	if (!has_plain_transport(&candidate, frame + transport))
 		return NULL;

@@ -9,9 +9,9 @@
  * Retransmission: the header needs no timer. If it is lost, the target retransmits its SYN-ACK, or the client
  * retransmits its data. Either way the client sends another packet, which is again replaced with the header.
  *
- * Client data: the data must not reach the target without the header. A busy target may drop the header, and if it uses
- * SYN cookies, it would answer the data with an RST. So the client's first segment is sent in one packet with a copy of
- * the header, if both fit. All other data is queued until the header is acknowledged (see output/fragment_queue.h).
+ * Client data: a busy target may drop the packet with the header. If that target uses SYN cookies and then gets data
+ * without the header, it answers with an RST. So the client's first segment is sent in one packet with a copy of the
+ * header, if both fit. All other data is queued until the header is acknowledged (see output/fragment_queue.h).
  * Dropping the data instead would cost the client a retransmission timeout.
  *
  * Security: the target trusts the header, so a client must never be able to send its own bytes in the header's place.
@@ -53,8 +53,8 @@ static __always_inline bool completes_handshake(const struct tcphdr *tcp, const 
 }
 
 /*
- * Records that the PROXY header is about to be sent. Returns REASON_NONE, or the reason if a connection limit or rate
- * limit refuses the connection.
+ * Records that the PROXY header is about to be sent, and returns REASON_NONE. If the connection exceeds a connection
+ * limit or a rate limit, returns the reason code of that limit instead.
  */
 static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 {
@@ -99,8 +99,8 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
 	 * The PROXY header is about to overwrite this packet. If the packet's data cannot be sent along with the
-	 * header, the data would be lost. So send a clone of the packet to TC ingress first. When the clone gets here,
-	 * the header has just been sent, so the clone is queued (STEP_HOLD_SEGMENT above).
+	 * header, save the data by sending a clone of the packet to TC ingress. The clone then passes through this
+	 * function too. It finds that the header has just been sent, and is queued (STEP_HOLD_SEGMENT above).
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
@@ -196,9 +196,10 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 /*
  * Handles a packet while the target has not yet acknowledged the flow's PROXY header.
  *
- * A client's IP fragment is dropped unless it is the first fragment of its packet. Otherwise a client could get data to
- * the target ahead of the header. It could send a packet's first fragment while its previous connection is still open,
- * and the remaining fragments now. The target would reassemble them, and read the data in place of the header.
+ * A client's IP fragment is dropped unless it is the first fragment of its packet. This prevents the following attack:
+ * 1. The client sends the first fragment of a packet while its previous connection is still open.
+ * 2. The client opens a new connection, and sends the remaining fragments before the header reaches the target.
+ * 3. The target reassembles the packet, and reads the client's data as the PROXY header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

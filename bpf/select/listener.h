@@ -115,14 +115,14 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * A client on this host may use a new VIP before user space has added the VIP to the map. So with
-	 * :local-clients, accept a packet on the loopback interface (lo) without a lookup. This shortcut does not cover
-	 * loopback addresses such as 127.0.0.1, because a target may be listening there.
+	 * With :local-clients, skip the map lookup for a packet on the loopback interface (lo). A client on this host
+	 * may use a new VIP before user space has added the VIP to the map. Loopback addresses such as 127.0.0.1 are
+	 * still looked up, because a target may be listening there.
 	 *
-	 * The shortcut has a side effect: if a local server's address is merely routed to lo, the listener takes that
-	 * server's traffic on the listener's port. That is why other listeners do not use the shortcut. An operator can
-	 * avoid it by listing "lo" in :interfaces instead of setting :local-clients. Listing "lo" needs :xdp-mode :auto
-	 * or :tc.
+	 * Skipping the lookup has a side effect, so it is limited to :local-clients. Suppose that a local server uses
+	 * the listener's port, on an address that is routed to lo but not assigned to this host. The listener then
+	 * takes that server's traffic. To avoid this, an operator can list "lo" in :interfaces instead of setting
+	 * :local-clients. That needs :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

@@ -22,8 +22,8 @@
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * A linear search of a group stops after this many targets. A configuration may not list more targets in one group, so
- * a group is larger only if its DNS names resolve to many addresses.
+ * A linear search of a group stops after this many targets. This is also the most targets that a configuration may list
+ * in one group. A group can be larger only if its DNS names resolve to many addresses.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -32,8 +32,8 @@
  */
 #define SLOTS_IN_PART 96
 /*
- * has_slot() searches a Maglev table in at most this many parts of SLOTS_IN_PART slots. That covers 86 * 96 = 8,256
- * slots, so a table of size 8,209 fits. Larger tables need no such search, because they always have a member list.
+ * has_slot() searches a Maglev table part by part, and stops after this many parts. That covers 86 * 96 = 8,256 slots,
+ * which is enough for the table size 8,209. Larger tables always have a member list, so they need no such search.
  */
 #define PARTS_SEARCHED 86
 
@@ -171,8 +171,8 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
 	/*
-	 * The listener was changed to balance each datagram separately. Give up the flow's target, or a client that
-	 * never pauses would keep it forever.
+	 * If the listener now balances each datagram separately, the flow must give up its target. Otherwise a client
+	 * that never pauses would keep the same target forever.
 	 */
 	if (service->flags & SERVICE_PER_DATAGRAM)
 		return false;

@@ -60,8 +60,9 @@ struct search {
 };
 
 /*
- * Compares the nth active target with the best target so far, and keeps the better one in *search. Returns whether the
- * best target has spare capacity. Load per weight is compared by cross-multiplying, because division is slow.
+ * Compares active target number n with the best target so far, and keeps the better one in *search. Returns whether the
+ * best target has spare capacity. To avoid a slow division, the two ratios load / weight are compared by
+ * cross-multiplying.
  */
 __noinline bool compare_member(struct search *search, __u32 n)
 {

@@ -14,8 +14,9 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether a packet that is dropped for this reason is answered with an RST or an ICMP error.
  *
- * A "no target" drop is answered only if the whole target group has no usable target. If the group has a usable target,
- * the packet may belong to a peer's valid flow whose target this node does not know yet. An error would end that flow.
+ * A packet that is dropped with "no target" is a special case. It may belong to a peer's valid flow, whose target this
+ * node does not know yet. An error would end that flow. So the error is sent only if the whole target group has no
+ * usable target.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

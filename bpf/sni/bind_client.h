@@ -145,8 +145,8 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment has probably overtaken the first segment of a new connection. It is dropped, because its cookie
-	 * check is too weak to exclude a forgery: any offset from 1 to HELLO_ROOM passes.
+	 * The segment probably belongs to a new connection, and has overtaken the first segment. It is dropped, because it could be
+	 * forged: the cookie check is weak for later segments, as it accepts any stream offset up to HELLO_ROOM.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -175,16 +175,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * cookie_offset() returns 0 for a first segment with a valid cookie. Such a segment normally opens a new
-	 * connection. But it could also belong to an existing SNI-routed flow. So replace that flow only if the client
-	 * has sent a new SYN, which sets FLOW_REOPENING.
+	 * Offset 0 means that this is a first segment with a valid cookie. It normally opens a new connection. But if
+	 * an SNI-routed flow already exists, the segment could belong to that flow. In that case, open a new connection
+	 * only if the client has sent a new SYN (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING says that a new SYN has arrived for this existing flow. But this segment does not answer our
-	 * new SYN-ACK, so the client is still using the existing connection. Clear the flag, unless the flow is
-	 * closing. On a closing flow, the segment may just have been delayed.
+	 * FLOW_REOPENING means that a new SYN has arrived for this flow. But an offset above HELLO_ROOM shows that this
+	 * segment lacks the new cookie. So the client still uses the old connection, and the flag is cleared. A closing
+	 * flow keeps the flag, because the segment may just have been delayed.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -226,8 +226,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes old flows that have the same addresses and ports as the new connection: half-open flows, and replicas of
- * flows on peer nodes. If a replica stayed, the target's next packet would make this node take over the old flow.
+ * Removes half-open flows and replicas of peers' flows, if they have the new connection's addresses and ports. Otherwise the
+ * target's next packet would match the old replica, and this node would take over the peer's old flow.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -264,8 +264,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the SNI timers unless they are running (see tick.h). They use a copy of this packet as the buffer for
-	 * the segments that they send. That works only if the packet has no IP options.
+	 * Start the timer packet, unless it is already looping (see tick.h). It is a copy of this packet, and the
+	 * timers build their segments from it. That works only if this packet has no IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

@@ -160,7 +160,7 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	route_mark(entry, hello->route);
 	end_previous_flow(hello, entry);
 	if (!has_pending_bytes(hello, &entry->flow))
-		return REASON_NONE; /* no record_write() needed: the caller confirms and stores the flow */
+		return REASON_NONE; /* no record_write() needed: splice_flow() stores the flow as established */
 	/*
 	 * An earlier flow from this client port to this target, through another VIP, may still be closing. Remove that
 	 * earlier flow, or the target's replies would match it instead of the new flow.
@@ -185,8 +185,9 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * If the MSS that we offer was lowered after this client's handshake, the client got the old, larger value. The
-	 * time of that handshake is not stored. So assume that it was as long ago as the timeouts allow.
+	 * This host may have lowered the MSS that it offers since this client's handshake. The client then still uses
+	 * the old, larger MSS. The time of the handshake is not stored, so assume the earliest possible time. The sum
+	 * of the timeouts below is the maximum age of the handshake.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -17,8 +17,8 @@
 #include "sni/segment.h"
 
 /*
- * set_lock() spins LOCK_TRIES * LOCK_TRIES times, or 0.1 ms, before it gives up. That is ample, because a lock is held
- * for only a few microseconds.
+ * set_lock() gives up after LOCK_TRIES * LOCK_TRIES attempts, which take about 0.1 ms. That is ample, because a lock is
+ * held for only a few microseconds.
  */
 #define LOCK_TRIES 256
 
@@ -109,8 +109,8 @@ __noinline int count_hello(__u32 proxy, __u32 outcome)
 }
 
 /*
- * Frees a connection's entry. Each connection adds one outcome to the ClientHello statistics. "outcome" is added only
- * in STAGE_READING, because a connection in a later stage has already been counted.
+ * Frees a connection's entry. If the connection is still in STAGE_READING, also counts "outcome" in the ClientHello
+ * statistics. A connection in a later stage was counted when it left STAGE_READING, and must not be counted twice.
  */
 __noinline int hello_end(struct hello *hello, __u32 outcome)
 {
@@ -140,12 +140,12 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that records whether an evicted connection must be reset. The slot holds the connection's SYN cookie
- * if so, and otherwise 0.
+ * Returns the slot that marks an evicted connection for a reset. The mark is the connection's SYN cookie; 0 means no
+ * mark.
  *
  * An eviction may discard bytes that this host has already acknowledged. The client will not resend them, so its
- * connection would hang. So the next segment of such a connection is answered with an RST. Other evicted connections
- * are not reset.
+ * connection would hang. Such a connection is marked, and its next segment is answered with an RST. Other evicted
+ * connections are not reset.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -177,9 +177,9 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * This connection may have lost an earlier entry to another connection. It would then be marked for a reset,
-	 * because its buffered bytes were lost (see eviction_note()). Remove the mark, because the client is now
-	 * resending its data from the start.
+	 * This connection may have been evicted earlier and marked for a reset (see eviction_note()). Remove the mark.
+	 * The client is now resending its data from the start, so the bytes that the eviction discarded will arrive
+	 * again.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -65,9 +65,9 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
  * Records whether a target lacks SACK support. There are two cases:
  *
  * - Our SYN offered SACK. The target lacks support if its SYN-ACK has no SACK option.
- * - Our SYN did not offer SACK, because a target declined it earlier. The SYN-ACK then says nothing about SACK. Assume
- *   that support is still missing if the target declines window scaling. Linux declines both options together while it
- *   uses SYN cookies.
+ * - Our SYN did not offer SACK, because a target declined it earlier. The SYN-ACK then cannot show SACK support, so
+ *   window scaling serves as a hint. While Linux uses SYN cookies, it declines both options. So if the target declines
+ *   window scaling, assume that it still lacks SACK too.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

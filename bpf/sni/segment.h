@@ -131,7 +131,8 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
  *
  * 1. Remove the first bytes of the transport header, which makes the kernel cancel the offload.
  * 2. Insert the same number of bytes again. Without this, step 3 fails on older kernels.
- * 3. Set the new length. The kernel may refuse a length below "transport"; then resize to "transport" bytes instead.
+ * 3. Set the new length. The kernel may refuse to cut the packet before its transport header, which is at the offset
+ *    "transport". In that case, cut the packet at that offset.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

@@ -75,13 +75,14 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * The kernel runs this program many times on the same buffer, so the buffer still holds the previous output.
+	 * The kernel runs this program many times on the same buffer, so the buffer still holds the previous run's
+	 * output. Prepare the buffer for the next run:
 	 *
-	 * Translation between IPv4 and IPv6 moves the start of the packet, so first move it back. Do this even if it
-	 * has not moved, so that the empty program whose time is subtracted has the same overhead.
-	 *
-	 * With SOURCES_RECORD, next save the NAT source address and port from the previous output. They cannot be saved
-	 * any earlier, because the tail call to the measured program does not return.
+	 * - Restore the start of the packet, which translation between IPv4 and IPv6 moves. Do this in every run, so
+	 *   that the empty baseline program has the same overhead.
+	 * - With SOURCES_RECORD, save the NAT source address and port of the previous output. The previous run could
+	 *   not save them, because its tail call to the measured program does not return.
+	 * - Write the next packet. With SOURCES_REPLY, address it to a saved address and port.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

@@ -16,7 +16,10 @@ static void listen_on(const char *port, int poll)
 	require(!setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) &&
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
-	/* Only accepted connections get is_server = true, so the event loop can tell them from this socket. */
+	/*
+	 * Pass is_server = false. That is how the event loop distinguishes this listening socket from accepted
+	 * connections.
+	 */
 	talk_new(listener, poll, NULL, false);
 }
 

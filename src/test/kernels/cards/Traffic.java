@@ -166,8 +166,8 @@ final class Traffic {
     }
 
     /**
-     * Checks that a large datagram is echoed. The check retries, because a datagram above the path MTU is lost once in
-     * each direction before its sender learns the MTU.
+     * Checks that a large datagram is echoed. A sender learns the path MTU only after it has lost a datagram that was
+     * too large. That can happen once to the client and once to the server, so the check retries.
      */
     private static String datagram(InetSocketAddress server) {
         byte[] bytes = bytes(DATAGRAM);

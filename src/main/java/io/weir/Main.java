@@ -18,8 +18,8 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
-        // Without this value, Jetty starts the JMX server only to ask for the size of a reference, which slows the
-        // start.
+        // Setting this property speeds up the start. Otherwise Jetty starts the JMX server, only to find out how many
+        // bytes an object reference takes.
         System.setProperty("org.eclipse.jetty.util.referencesPerCacheLine", "16");
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);

@@ -73,7 +73,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void a_build_under_sudo_gives_its_files_to_the_owner_of_the_checkout_even_if_it_fails(@TempDir Path directory)
+    void after_a_failed_sudo_build_the_files_belong_to_the_checkout_owner(@TempDir Path directory)
             throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = """
@@ -99,7 +99,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void the_package_timestamp_uses_file_times_if_the_enclosing_git_repository_is_unrelated(@TempDir Path directory)
+    void inside_an_unrelated_git_repository_the_package_timestamp_comes_from_file_times(@TempDir Path directory)
             throws Exception {
         String script = COMMIT + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT

@@ -40,7 +40,7 @@ class LauncherTest {
 
     /** If any name on the command line selects a method, Maven skips all nested test classes. */
     @Test
-    void the_launcher_refuses_to_run_a_class_with_nested_tests_together_with_a_single_method() throws Exception {
+    void the_launcher_refuses_a_method_filter_if_another_selected_class_has_nested_tests() throws Exception {
         Ended ended = run(List.of("./weir", "test", "SharedNodeTest", "CliTest#any"));
         assertThat(ended.status()).as(ended.output()).isEqualTo(2);
         assertThat(ended.output()).startsWith("weir: test: run 'SharedNodeTest' by itself");
@@ -273,9 +273,9 @@ class LauncherTest {
         assertThat(checkTree(tree, sudo).output()).isEqualTo("built\n");
     }
 
+    /** The files belong to another user, but only root can enter their parent directory. */
     @Test
-    void as_root_the_launcher_accepts_files_of_other_users_if_only_root_can_enter_the_parent_directory(
-            @TempDir Path tree) throws Exception {
+    void as_root_the_launcher_accepts_any_source_tree_inside_a_private_directory(@TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())
                 .isEqualTo("built\n");

@@ -107,7 +107,8 @@ class MaintainerScriptsTest {
         Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
-        assertThat(changes()).hasSize(2); // one change is a restart with CAP_SYS_ADMIN, for reading the old BPF maps
+        // The service restarts twice: first with CAP_SYS_ADMIN, to read the old BPF maps, and then without it.
+        assertThat(changes()).hasSize(2);
         assertThat(key).hasContent("mine");
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
     }
@@ -118,7 +119,7 @@ class MaintainerScriptsTest {
      */
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void installing_starts_the_service_on_a_forwarding_host_only_if_the_configuration_has_a_proxy(
+    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(
             String served, boolean starts) throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
@@ -130,7 +131,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void a_first_installation_detects_a_data_path_that_uses_unpinned_tc_filters() throws Exception {
+    void an_installation_does_not_interrupt_a_data_path_that_uses_unpinned_tc_filters() throws Exception {
         Path records = Files.createDirectories(host.resolve("run/weir/data-paths"));
         String name = host.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
@@ -152,7 +153,8 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void removal_deletes_the_networkd_vip_drop_in_and_a_purge_deletes_all_generated_drop_ins() throws Exception {
+    void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
+        // Removal deletes only the file with the VIPs. A purge deletes the rest, but keeps the operator's own file.
         Path vips = dropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operators = dropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pair = dropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");

@@ -25,8 +25,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests that a refused or failed configuration reload changes nothing. */
 class RefusedReloadTest extends ReloadFixture {
 
+    /** Each error is reported with the path of its setting and its line number. */
     @Test
-    void an_invalid_file_changes_nothing_and_each_error_has_its_path_and_line() {
+    void reloading_an_invalid_file_changes_nothing() {
         Snapshot before = snapshot();
         write(WEB.replaceFirst(":weight 50", ":weight 70000"), ":udp-timeout-sec 0 :max-conections 5");
 

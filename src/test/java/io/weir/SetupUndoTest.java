@@ -88,7 +88,7 @@ class SetupUndoTest extends SwitchoverFixture {
             {:proxies [] :settings {:revisions true}}                                 | revisions running standby state
             {:proxies                                                                 | revisions running standby state
             """)
-    void undo_renames_the_stored_state_unless_the_restored_configuration_may_use_it(String before, String kept)
+    void undo_renames_the_state_files_that_the_restored_configuration_does_not_need(String before, String kept)
             throws IOException {
         write("weir/weir.edn", before);
         switchOver("--peer", "192.0.2.252", "--shared");
@@ -111,7 +111,8 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
-    void undo_stops_weir_before_it_renames_the_revisions_and_keeps_those_of_an_earlier_undo() throws IOException {
+    void undo_stops_weir_before_renaming_the_revisions_directory() throws IOException {
+        // The directory "revisions.old" is left from an earlier undo, and must not be overwritten.
         assertThat(setup("--vip", "192.0.2.80", "--target", "192.0.2.21:80")).isZero();
         write("state/revisions.old/1", "first");
         Path revision = write("state/revisions/1", "second");
@@ -129,7 +130,7 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
-    void undo_warns_if_it_leaves_a_keepalived_configuration_that_tracks_weir() throws IOException {
+    void undo_warns_if_keepalived_is_still_configured_to_track_weir() throws IOException {
         String advice = "systemctl disable --now keepalived";
         switchOver();
         String ofPeer = Files.readString(keepalived);
@@ -147,7 +148,8 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
-    void undo_outside_etc_leaves_the_state_of_this_host_alone() throws IOException {
+    void undo_keeps_the_state_of_this_host_if_given_another_etc_directory() throws IOException {
+        // The fixture passes a temporary directory as --etc, so the files may be meant for another host.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

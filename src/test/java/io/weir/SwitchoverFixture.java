@@ -140,7 +140,7 @@ abstract class SwitchoverFixture {
         return Files.writeString(etc.resolve(name), text);
     }
 
-    /** The real names of the state files, in a temporary directory. */
+    /** Returns paths for the state files in a temporary directory. The file names are the same as in production. */
     StateFiles stateFiles() {
         StateFiles real = StateFiles.of(Settings.DEFAULT.pinPath());
         UnaryOperator<Path> moved = file -> etc.resolve("state").resolve(file.getFileName());

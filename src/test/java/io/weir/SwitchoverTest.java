@@ -163,7 +163,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_refuses_a_source_address_that_cannot_move_with_the_vips() throws IOException {
+    void setup_refuses_a_source_address_that_keepalived_cannot_move_between_the_hosts() throws IOException {
         String haproxy = etc.resolve("haproxy/haproxy.cfg").toString();
         for (String source : List.of("192.0.2.251", "192.0.2.252", "10.9.9.9", "192.0.2.0", "192.0.2.255")) {
             assertThat(setup("--from", haproxy, "--peer", "192.0.2.252", "--source-address", source))
@@ -178,17 +178,21 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
     }
 
+    /**
+     * The columns are the server's address, the source address, and whether a warning is expected. Each row runs with
+     * and without {@code --from}.
+     */
     @ParameterizedTest
     @CsvSource({
         "10.0.0.21, 192.0.2.90, true",
-        "10.0.0.21, 192.0.2.80, true", // the VIP
-        "10.0.0.21, 10.0.1.90, true", // another subnet of the same interface
+        "10.0.0.21, 192.0.2.80, true", // the source address is the VIP
+        "10.0.0.21, 10.0.1.90, true", // the source is in another subnet of the server's interface
         "10.0.0.21, 10.0.0.90, false",
-        "10.7.0.21, 192.0.2.90, true", // the server is behind a router on eth1
+        "10.7.0.21, 192.0.2.90, true", // the server (10.7.0.21) is behind a router on eth1
         "10.7.0.21, 10.0.1.90, false",
         "10.0.0.251, 192.0.2.90, false" // the server is this host
     })
-    void setup_warns_with_and_without_from_if_the_source_address_is_outside_the_subnet_towards_the_servers(
+    void setup_warns_if_the_source_address_is_outside_the_subnet_that_leads_to_the_servers(
             String server, String source, boolean warns) throws IOException {
         services = with("network", _ -> hostWith("192.0.2.251", "10.0.0.251", "10.0.1.251"));
         write("haproxy/haproxy.cfg", HAPROXY.replace("192.0.2.21", server));

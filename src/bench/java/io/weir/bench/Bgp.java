@@ -102,7 +102,10 @@ final class Bgp implements Part {
         }
     }
 
-    /** Measures the CPU time per new connection, summed over all Weir processes, minus their CPU usage when idle. */
+    /**
+     * Measures the CPU time that all Weir processes together spend per new connection. Their idle CPU usage is
+     * subtracted.
+     */
     private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
         Burst.of(cluster, client, RATE); // warms up the JIT compiler
         double[] micros = new double[ROUNDS];

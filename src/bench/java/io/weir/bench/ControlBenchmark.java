@@ -50,8 +50,8 @@ interface ControlBenchmark {
     }
 
     /**
-     * Returns the performance goal for one result row: the largest acceptable ratio of the current code's result to the
-     * result of the earlier {@link #release}. Returns an empty value if the row has no such goal.
+     * Returns the limit for one result row, as a ratio to the earlier {@link #release}. For example, 0.5 means that the
+     * current code's result may be at most half of the release's result. Returns empty if the row has no limit.
      */
     OptionalDouble limit(String row, int size);
 

@@ -56,7 +56,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // Maps each size to the results for a tenth of that size, to check how fast the time grows with the size.
+        // Each size is compared with a run of a tenth of that size, to check how fast the time grows. For example, the
+        // results for size 100 are stored under the key 1,000.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);

@@ -39,8 +39,8 @@ record DataPaths(Checkout own, Checkout other) implements Part {
     }
 
     /**
-     * One sample of the comparison between two builds of Weir, which are measured alternately. It holds each build's
-     * median time per packet, and the median ratio of the two times.
+     * The result of starting and measuring the nodes of both Weir builds once. It holds each build's median time per
+     * packet, and the median ratio of the two times.
      */
     private record Start(double own, double other, double ratio) {}
 

@@ -140,8 +140,9 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
-            // The driver writes a client address and port into every frame, but this reply must keep the port that NAT
-            // chose. So direct both writes to the source MAC address (offsets 6 and 10), which nothing reads.
+            // The driver overwrites the client's address and port in every frame, at the offsets that the Frame
+            // specifies. This reply must stay unchanged, to keep the port that NAT chose. So specify the offsets 6 and
+            // 10. They lie in the source MAC address, which nothing reads.
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }
@@ -150,8 +151,9 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // In full NAT, the target sends its SYN-ACK to a NAT source address. The driver writes that address into each
-        // SYN-ACK, but only its last 32 bits. So take the upper bits from a real NAT source address.
+        // In full NAT, the target sends its SYN-ACK to a NAT source address. The driver fills in only the last 32 bits
+        // of that address. The other bits of an IPv6 address must already be right, so build the SYN-ACK with a real
+        // NAT source address.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());

@@ -23,7 +23,10 @@ final class Failover implements Part {
     private static final Duration WATCH = Duration.ofSeconds(6);
     private static final int NEW_EACH_SECOND = 50;
 
-    /** The failures to inject. After each failure, both nodes run again and the former backup holds the VIPs. */
+    /**
+     * The failure that each scenario injects into the active node. The benchmark then brings that node back, and the
+     * VIPs stay on the other node.
+     */
     private static final Map<Scenario, Blow> BLOWS = blows();
 
     private final FailoverOptions options;

@@ -25,8 +25,14 @@ final class FlowTable implements AutoCloseable {
     private static final int LOOKUPS = 64;
 
     /**
-     * The table to measure. RECORD is Weir's flow table, and PAIR is the baseline, a hash map with two entries per
-     * flow. Each constant names two BPF programs: the first only builds keys, and the second also looks them up.
+     * The table to measure:
+     *
+     * <ul>
+     * <li>RECORD is Weir's flow table.
+     * <li>PAIR is the baseline, a hash map with two entries per flow.
+     * </ul>
+     *
+     * <p>The arguments are the names of two BPF programs. Both build keys, but only the second looks them up.
      */
     enum Kind {
         RECORD("make_keys", "look_up"),
@@ -57,8 +63,10 @@ final class FlowTable implements AutoCloseable {
 
     /**
      * Loads the benchmark's BPF programs from another Git checkout of Weir. Each Weir version needs its own build of
-     * these programs, because the maps and the placement of records can differ. The Java code works for all versions,
-     * because the fields that {@link #add} sets have had the same offsets since commit f321f1a.
+     * these programs, because its maps and its placement of records can differ.
+     *
+     * <p>This Java class works with every version since commit f321f1a. In all of them, the fields that {@link #add}
+     * sets have the same offsets.
      */
     FlowTable(Checkout checkout, Function<String, BpfMap> maps) throws IOException {
         this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps, Optional.empty());

@@ -127,9 +127,9 @@ final class Forwarding implements Part {
         }
 
         /**
-         * Compares Weir with nftables masquerading. Masquerading gives all flows the same source address, so flows to
-         * the same target port need different source ports. There are more flows than source ports, so the rules spread
-         * the flows over four target ports.
+         * Compares Weir with nftables masquerading. Masquerading gives all flows the same source address, so each flow
+         * to one target port needs its own source port. One target port therefore allows too few flows for this
+         * benchmark. So the rules spread the flows over four target ports.
          */
         void masquerade() throws Exception {
             router.in(Router.BALANCER, """

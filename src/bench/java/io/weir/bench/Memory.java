@@ -13,9 +13,11 @@ import java.util.function.Consumer;
 import java.util.stream.DoubleStream;
 
 /**
- * Measures the memory use of a node's process that has a full flow table. The node runs health checks, and serves
- * Prometheus scrapes and admin API requests. Under this load, the process used 203 MB. For comparison, it used 145 MB
- * in the benchmark "targets" with 100 checked targets, and 190 MB with 1,600.
+ * Measures the memory use of a node whose flow table is full. The node also runs health checks, and serves Prometheus
+ * scrapes and admin API requests. Under this load, the node's process used 203 MB.
+ *
+ * <p>For comparison, the benchmark "targets" measured 145 MB with 100 health-checked targets, and 190 MB with 1,600
+ * targets.
  */
 final class Memory implements Part {
 
@@ -78,7 +80,7 @@ final class Memory implements Part {
         }
     }
 
-    /** Adds connections of all proxies and targets, as if clients had opened them. */
+    /** Fills the flow table with {@link #FLOWS} TCP connections, as if clients had opened them. */
     private static void fill(WeirProcess weir) throws Exception {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();

@@ -13,7 +13,10 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The performance goal: for each changed weight, a reload may take as long as this many main memory accesses. */
+    /**
+     * The performance goal for a reload: the maximum time per changed weight. The unit of time is one access to main
+     * memory, as measured on this machine.
+     */
     private static final int WEIGHT_ACCESSES = 3_100;
 
     private int seed;

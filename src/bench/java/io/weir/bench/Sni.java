@@ -25,8 +25,8 @@ final class Sni implements Part {
     private static final int CONNECTIONS = 64;
 
     /**
-     * Multiplies the usual number of rounds. This benchmark needs more samples, because the CPU time of a handshake is
-     * small compared with the noise on a shared machine.
+     * The factor by which the usual number of rounds is multiplied. This benchmark needs more samples, because the CPU
+     * time of a handshake is small compared with the noise on a shared machine.
      */
     private static final int ROUNDS_FACTOR = 5;
 

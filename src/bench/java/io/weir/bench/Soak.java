@@ -23,9 +23,9 @@ final class Soak {
     private static final int CONNECTIONS = 100;
 
     /**
-     * A shell script that keeps one CPU busy at the niceness given in $1. The script writes the niceness to
-     * /proc/self/autogroup, because with autogroup scheduling a process's own niceness counts only within its session
-     * (see sched(7)).
+     * A shell script that keeps one CPU busy at the niceness given in $1. With autogroup scheduling, a process's
+     * niceness counts only within its session (see sched(7)). So the script sets the niceness of its whole session,
+     * through /proc/self/autogroup.
      */
     private static final String LOOP =
             "if [ -e /proc/self/autogroup ]; then echo \"$1\" >/proc/self/autogroup; fi; while :; do :; done";

@@ -208,9 +208,9 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // At 50 connections/s, the lag depends only on polling intervals, so the performance goal is a fixed 10
-                // ms. At other rates, the lag depends on the machine's speed, so the goal is scaled by the machine's
-                // measured memory access time.
+                // At the low rate, the replication lag depends only on polling intervals, so the goal is a fixed 10 ms.
+                // At the high rate, the lag depends on the machine's speed. That goal is therefore proportional to the
+                // machine's memory access time.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

@@ -69,7 +69,11 @@ final class TlsEnds {
         }
     }
 
-    /** Compiles the C programs, creates a certificate, and saves one TLS handshake's messages, all in {@code files}. */
+    /**
+     * Compiles the C programs, creates a certificate, and records the messages of one TLS handshake.
+     *
+     * @param files the directory for the results
+     */
     TlsEnds(Site site, Path files) {
         this.site = site;
         this.files = files;

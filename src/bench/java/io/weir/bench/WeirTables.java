@@ -56,8 +56,8 @@ final class WeirTables implements AutoCloseable {
     private static final int SLOTS = 65537;
 
     /**
-     * The number of Maglev slots per entry of the BPF map {@code members}. Dividing a target group's offset in the map
-     * {@code slots} by this number gives the group's offset in {@code members}.
+     * Relates the BPF maps {@code slots} (the Maglev tables) and {@code members} (the target lists). For example, a
+     * target group at offset 160 in {@code slots} is at offset 10 in {@code members}.
      */
     private static final int SLOTS_A_MEMBER = 16;
 
@@ -152,7 +152,7 @@ final class WeirTables implements AutoCloseable {
         installFlows(net, count, jiffies, Optional.empty());
     }
 
-    /** @param splice if present, the flows are SNI-routed and get this sequence number offset and window scaling */
+    /** @param splice the sequence number offset and window scaling of SNI-routed flows; empty for plain flows */
     void installFlows(Addresses net, int count, long jiffies, Optional<Flow.Splice> splice) {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             writeHop(table.clientHop());
@@ -229,7 +229,10 @@ final class WeirTables implements AutoCloseable {
         FlowRecords.Hop.MTU.set(hop, 1500);
     }
 
-    /** Returns the nonzero packet counters by reason code, which says why a packet was forwarded, passed or dropped. */
+    /**
+     * Returns the packet count of each reason code that has occurred. A reason code says why a packet was forwarded,
+     * passed or dropped.
+     */
     private Map<Reason, Long> reasons() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
         BpfMap verdicts = map(MapShape.VERDICTS);

@@ -35,8 +35,8 @@ final class Witness implements AutoCloseable {
     }
 
     /**
-     * Returns the offset of a listener's default Maglev table. A change of targets or weights moves the table, so a new
-     * offset shows that the change has reached the data path.
+     * Returns the offset of a listener's default Maglev table. When targets or weights change, Weir writes a new table
+     * at a different offset. So a new offset shows that the change has reached the data path.
      */
     long slots(String address) {
         return slices.readLong(2 * ServiceAbi.Service.GROUP.getInt(known(address)), 0);

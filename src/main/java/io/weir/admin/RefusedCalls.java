@@ -24,7 +24,7 @@ public final class RefusedCalls {
     private static final Duration PAUSE = Duration.ofSeconds(5);
 
     public enum Reason {
-        /** A request without a key. It is not logged, because a browser's first request never has one. */
+        /** A request without an API key. It is not logged, because browsers always try without a key first. */
         NO_KEY(""),
         WRONG_KEY("with a wrong key"),
         TOO_MANY_WRONG_KEYS("after too many wrong keys"),

@@ -9,8 +9,9 @@ import java.util.Optional;
 /**
  * Circuit breakers, which stop new connections to targets whose connections fail.
  *
- * <p>An empty {@code proxy} means every proxy that has the target. Changes throw RefusedException: UNKNOWN_PROXY,
- * UNKNOWN_TARGET, or NOT_NOW if the circuit's current state does not allow the change.
+ * <p>An empty {@code proxy} means every proxy that has the target. The methods that change a circuit can throw
+ * RefusedException with the code UNKNOWN_PROXY, UNKNOWN_TARGET or NOT_NOW. NOT_NOW means that the circuit's current
+ * state does not allow the change.
  */
 public interface Circuits {
 

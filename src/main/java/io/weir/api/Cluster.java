@@ -25,7 +25,10 @@ public interface Cluster {
         return status().behind();
     }
 
-    /** Returns a node's configured ID, or else its host name. An ambiguous host name gets a generated ID appended. */
+    /**
+     * Returns a node's configured ID, or else its host name. If two nodes have the same host name, the node's generated
+     * ID is appended in parentheses.
+     */
     default String nameOf(NodeId node) {
         return node.name();
     }

@@ -95,7 +95,8 @@ public interface CommandServices {
     /**
      * Lists the changes in a valid configuration file that the running node would refuse to reload, one line each.
      *
-     * @param isReplacement whether the file is meant to replace the node's file. If not, only the node's file is compared
+     * @param isReplacement true if the file is a draft that will replace the node's configuration file. If false, the
+     *     result is empty unless a node runs with this very file
      */
     List<String> refusedByReload(Path file, boolean isReplacement);
 

@@ -17,8 +17,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a page of connections by the rules of {@link ViewReader}, but without a JSON tree. Building and reading the
- * tree would take half of the time of a large listing.
+ * Parses a page of connections from JSON. It follows the same rules as {@link ViewReader}, but does not build a JSON
+ * tree. With a tree, a large listing would take twice as long.
  */
 public final class ConnectionParser {
 

@@ -34,15 +34,15 @@ public final class Failures {
         } catch (IllegalStateException e) {
             throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
         } catch (LinkageError e) {
-            // A class initializer may have failed to load libbpf. Load it again to get an error that says why.
+            // The cause may be that libbpf could not be loaded. In that case, loading it again throws a clearer error.
             ofKernel(LibbpfLibrary::load);
             throw e;
         }
     }
 
     /**
-     * Chooses the exit code. systemd does not restart the service after {@link ExitCode#USAGE}, so that code is never
-     * used for a temporary failure.
+     * Chooses the exit code. A temporary failure gets {@link ExitCode#FAILED}, because systemd would not restart the
+     * service after {@link ExitCode#USAGE}.
      */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {

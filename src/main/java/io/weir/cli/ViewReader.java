@@ -86,7 +86,7 @@ public final class ViewReader {
             }
         }
 
-        /** Creates the record. The values that are still null are read from {@code object}. */
+        /** Creates the record. First, each null in {@code values} is replaced by a value read from {@code object}. */
         private Object create(Object[] values, JsonNode object) {
             for (int i = 0; i < values.length; i++) {
                 if (values[i] == null) {
@@ -191,7 +191,8 @@ public final class ViewReader {
         List<Class<?>> classes = new ArrayList<>();
         for (RecordComponent component : view.getRecordComponents()) {
             boolean unwrapped = component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
-            String key = kebab.translate(component.getName()).intern(); // lookups are faster: Jackson interns its keys
+            // Jackson interns the field names that it parses. Interning our keys too makes comparisons faster.
+            String key = kebab.translate(component.getName()).intern();
             if (!unwrapped) {
                 positions.put(key, components.size());
             }

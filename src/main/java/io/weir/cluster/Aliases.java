@@ -57,8 +57,8 @@ final class Aliases {
     }
 
     /**
-     * Returns the advertised address of the last node, dead or alive, that answered at {@code called}. If no node has
-     * answered there, returns {@code called}.
+     * Returns the advertised address of the node that last answered at the dialed address. That node may be dead by
+     * now. If no node has answered there, returns the dialed address.
      */
     synchronized PeerAddress lastOwner(PeerAddress called) {
         return Optional.ofNullable(aliases.get(called)).map(Alias::own).orElse(called);

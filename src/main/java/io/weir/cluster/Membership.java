@@ -126,7 +126,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** Sets a non-blocking supplier of this node's failover readiness, which is sent to peers in each handshake. */
+    /** Each handshake tells the peer if this node is ready for a failover. Sets the supplier, which must not block. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -273,9 +273,9 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses from which a node may still join. Such an address belongs to no member, and either accepts
-     * TCP connections or has not been tried yet. It is listed for at most {@link PeerSearch#JOIN_TIMEOUT}. Empty if
-     * this node is excluded from the cluster.
+     * Returns the addresses of expected peers that are not members yet, but may be about to join. An address is listed
+     * if it accepts TCP connections or has not been tried yet, for at most {@link PeerSearch#JOIN_TIMEOUT}. The list is
+     * empty if this node is excluded from the cluster.
      */
     public List<PeerAddress> joining() {
         return olderNamesake().isPresent() ? List.of() : search.joining(links);
@@ -350,7 +350,7 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** Refuses data from a peer that uses another live node's name, as it would overwrite that node's data. */
+        /** Refuses a peer's data if a live node already has the peer's name. That node's data would be overwritten. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

@@ -20,8 +20,9 @@ final class PeerSearch {
     private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);
 
     /**
-     * How long an address counts as joining. Some addresses accept connections but never join: a stopped process,
-     * another program, or a node that is excluded for its duplicate name.
+     * How long to wait for an expected peer to join. A limit is needed, because its address may accept connections
+     * although no node will join. The address may lead to a stopped process, to another program, or to a node that is
+     * excluded because its name is already in use.
      */
     static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
 
@@ -60,7 +61,7 @@ final class PeerSearch {
         } else if (change == IsolationAlarm.Change.OVER && hasPeers) {
             LOG.info("cluster: this node is not alone any more");
         }
-        joining(links); // starts and resets the join timeouts, even while no caller is waiting
+        joining(links); // called only for its side effect: it starts and resets the join timeouts
         return missing.next(there -> aliases.leadsToMember(there, System.nanoTime()));
     }
 
@@ -69,8 +70,8 @@ final class PeerSearch {
     }
 
     /**
-     * Returns the addresses from which a node may still join. If a node has answered at a seed address before, the list
-     * has the node's advertised address instead of the seed address.
+     * Returns the addresses of expected peers that may be about to join. A peer's seed address can differ from the
+     * address that the peer advertises. The advertised address is returned if the peer has answered before.
      */
     List<PeerAddress> joining(Predicate<PeerAddress> isUnavailable, long now) {
         List<PeerAddress> candidates = missing.expected().stream()

@@ -234,9 +234,13 @@ final class Roster {
     }
 
     /**
-     * Decides whether to keep an outgoing connection. It is closed if the called address belongs to one member but
-     * another node answered. It is also closed if a known member answered at an alias such as a VIP, because members
-     * are contacted only at their own addresses.
+     * Decides whether to keep an outgoing connection to the address {@code called}. It is closed in two cases:
+     *
+     * <ul>
+     * <li>The address belongs to member A, but node B answered.
+     * <li>A known member answered, but the address is not its own (a VIP, for example). Members are contacted only at
+     * their own addresses.
+     * </ul>
      *
      * @param own the address that the answering node advertises
      */

@@ -103,8 +103,9 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // The key :sni-routes was added or removed. A single change that held all routes would be too long to print
-            // in full, so report one change per route. (For :source-routes, API clients expect a single change.)
+            // The key :sni-routes was added or removed. Report one change per route, because one change with all routes
+            // would be too long to print in full. This is not done for :source-routes, because API clients expect a
+            // single change there.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later

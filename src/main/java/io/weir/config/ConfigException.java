@@ -12,7 +12,10 @@ public final class ConfigException extends RuntimeException {
     private final transient List<ConfigFinding> findings;
     private final String fileName;
 
-    /** Requires at least one error. A non-empty {@code fileName} is put in front of each error's message. */
+    /**
+     * @param fileName the prefix for each error's message; may be empty
+     * @param errors the errors; must not be empty
+     */
     public ConfigException(String fileName, List<ConfigError> errors) {
         this(
                 errors.stream()

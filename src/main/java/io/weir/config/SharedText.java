@@ -85,12 +85,14 @@ public final class SharedText {
     }
 
     /**
-     * Parses the cluster-wide part of a configuration, and combines it with this node's local settings. An :allow or
-     * :deny file is looked up first among the copies embedded in the text, then in {@code known} (the files already
-     * loaded), and last on disk.
+     * Parses the cluster-wide part of a configuration, and adds this node's local settings.
+     *
+     * <p>The text may name :allow and :deny files. If the text embeds a copy of such a file, that copy is used.
+     * Otherwise the file is taken from {@code known}, or else read from disk.
      *
      * @param own this node's settings; the text may repeat a local setting, but not change it
      * @param lists the only directory that may hold :allow and :deny files, because {@code text} is untrusted
+     * @param known the files that are already loaded
      * @throws ConfigException if the text is invalid
      */
     public static ConfigFile read(
@@ -223,7 +225,8 @@ public final class SharedText {
                 return patched;
             }
         } catch (ConfigException invalid) {
-            // Regenerate the text below. If the new configuration is invalid, the caller finds out when parsing it.
+            // The patched text is invalid, so regenerate it. If "after" itself is invalid, the caller gets the error
+            // when it parses the result.
         }
         return TextPatch.rewrite(text, tree(after));
     }

@@ -149,8 +149,9 @@ public final class TargetFile {
     }
 
     /**
-     * Whether the last line looks truncated: its port is a prefix of another current or earlier port, as 80 is of 8080.
-     * A missing final newline alone does not show truncation, because many programs omit that newline.
+     * Whether the port on the last line may be truncated. For example, 80 may be a truncated 8080 if some target has
+     * port 8080, or had it at the previous read. A missing final newline alone does not show truncation, because many
+     * programs omit that newline.
      */
     private boolean mayBeCut(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());

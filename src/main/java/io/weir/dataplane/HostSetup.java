@@ -58,7 +58,10 @@ final class HostSetup {
         refresh();
     }
 
-    /** Stops XDP redirects to an interface, then detaches. Many drivers accept redirects only with XDP attached. */
+    /**
+     * Detaches the data path from an interface. First stops XDP redirects to that interface, because many drivers
+     * accept redirects only while an XDP program is attached.
+     */
     void detach(String name) {
         stopRedirects(name);
         log(sysctls.closeLocalnet(Optional.of(name)));
@@ -80,9 +83,11 @@ final class HostSetup {
     }
 
     /**
-     * Records a listener's mode. Returns true for the first NAT listener, to tell the caller to run
-     * {@link #prepareAll}. IP forwarding may be off even if there is no other listener, because an earlier process may
-     * have attached an interface for another mode.
+     * Records a listener's mode. Returns true for the first NAT listener, to tell the caller to run {@link
+     * #prepareAll}, which enables IP forwarding.
+     *
+     * <p>This is needed even if it is the first listener of any mode. An earlier process may have attached an interface
+     * without NAT, and left IP forwarding off.
      */
     boolean note(Image.Service service) {
         boolean hadNatListener = hasNatListener;

@@ -223,7 +223,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return delayedBindingRefusal;
     }
 
-    /** Invalidates the cached next hops. Without a Weir process, the data path refreshes them every second. */
+    /** Invalidates the cached next hops. (While Weir is not running, the data path does this every second.) */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -245,7 +245,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** For each DSR VIP on this host, stores the MAC addresses of the other hosts that serve it. Thread-safe. */
+    /** If this host is a server of a DSR VIP, stores the MAC addresses of the VIP's other servers. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
@@ -297,7 +297,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> counters.tallies(targets));
     }
 
-    /** Returns the BPF map that routes health checks to DSR targets. Any thread may use it until this object closes. */
+    /** Returns the BPF map for health checks of DSR targets. Any thread may use it until this object is closed. */
     public CheckTable checks() {
         return new CheckTable(objects.map(MapShape.CHECKS));
     }
@@ -351,7 +351,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> new KernelFailures(objects::map, loaded.jiffies(), names));
     }
 
-    /** Returns a thread-safe object for {@code weir explain} and traces. It must be closed before this object. */
+    /** Opens the inspection for {@code weir explain} and traces. It is thread-safe. Close it before this object. */
     public KernelInspection inspection(IndexLookup names) {
         return new KernelInspection(objects, commands, loaded.jiffies(), names);
     }

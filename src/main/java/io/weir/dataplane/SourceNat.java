@@ -62,7 +62,10 @@ final class SourceNat {
     private boolean isStarted;
     private boolean hasPorts;
 
-    /** Whether any listener translates between IPv4 and IPv6. If so, targets on this host need a NAT source too. */
+    /**
+     * Whether any listener translates between IPv4 and IPv6. Normally, only targets on other hosts need a NAT source
+     * address. With such a listener, targets on this host need one too.
+     */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
@@ -75,8 +78,10 @@ final class SourceNat {
 
     /**
      * Records whether a listener translates between IPv4 and IPv6. With such a listener, even targets on this host need
-     * a NAT source address. After a restart, call this for every existing listener before {@link #startRouting}, which
-     * would otherwise clear the source addresses of the local targets.
+     * a NAT source address.
+     *
+     * <p>After a restart, call this for every existing listener before calling {@link #startRouting}. Otherwise
+     * {@code startRouting} would clear the source addresses of the targets on this host.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {

@@ -83,7 +83,8 @@ public final class NoticeLog {
                         "drain of target " + target + ": " + word(status.state()) + ", " + status.current() + " of "
                                 + Plural.of(status.initial(), "connection") + " left");
             }
-            case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, ""); // see MembershipLog for members
+            // MembershipLog already logs changes of cluster members.
+            case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, "");
             case Notice.VipNotice(var instance, var role, var was) ->
                 new Line(
                         role instanceof VipRole.Fault,

@@ -63,7 +63,7 @@ public record Snapshot(
             0,
             0);
 
-    /** Explains why the data path is not attached to an interface with a listener. Empty if there is no problem. */
+    /** Returns an error message if a listener uses an interface that the data path is not attached to. */
     public Optional<String> unattached() {
         return hooks.stream()
                 .filter(hook -> hook.purposes().contains(Purpose.LISTEN)
@@ -152,7 +152,10 @@ public record Snapshot(
         OPERATOR
     }
 
-    /** Whether {@code others} has the same ProxyStatus instances. Snapshots share them if only counters changed. */
+    /**
+     * Whether {@code others} contains the very same objects as {@link #proxies}. A new snapshot reuses the objects of
+     * the previous one if only counters have changed.
+     */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;
@@ -165,7 +168,10 @@ public record Snapshot(
         return true;
     }
 
-    /** Returns the targets that have the same index in {@code later}. A removed target's index can be reused. */
+    /**
+     * Returns the targets that still have the same index in the snapshot {@code later}. Checking the index alone is not
+     * enough, because a removed target's index can be given to another target.
+     */
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);

@@ -19,15 +19,16 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * Schedules the requests for hash buckets with a contested flow, which is a flow that both this node and the peer
-     * forward. When the peer resends such a flow, this node can give it up, but only after 2 s without a packet. So the
-     * first request waits slightly longer than 2 s.
+     * Schedules the requests for hash buckets that contain a contested flow. A flow is contested if both this node and
+     * the peer forward it. When the peer resends the flow, this node can leave it to the peer, provided that no packet
+     * of the flow has arrived here for 2 s. The first request therefore waits slightly longer than 2 s.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
     /**
-     * The hash buckets that this node must resend to the peer, because they have a flow that both nodes forward. These
-     * bucket numbers differ from those in {@link #contested}, because each node hashes flows with its own key.
+     * The hash buckets that this node must resend to the peer, because each has a flow that both nodes forward. Each
+     * node hashes flows with its own key. This set holds this node's bucket numbers, and {@link #contested} holds the
+     * peer's.
      */
     private BitSet contestedHere = new BitSet();
 

@@ -57,7 +57,7 @@ final class FlowExchange {
     private long clock;
 
     /**
-     * @param random the source of the hash secret and of the first stream number, which must differ after a restart
+     * @param random generates the hash secret and the first stream number. A restart must yield new values
      * @param sumNanos the interval at which a checksum of all flows is sent to each peer
      */
     FlowExchange(NodeId self, OwnFlows own, Shadows shadows, RandomGenerator random, long sumNanos, long now) {
@@ -121,9 +121,9 @@ final class FlowExchange {
     }
 
     /**
-     * Sends older peers a close event for an earlier flow that had the same addresses and ports as {@code flow}. A peer
-     * normally overwrites the earlier flow when it receives the new one. But the new flow may use a feature that an
-     * older peer lacks, such as source NAT. That peer never receives the new flow, and would keep the earlier one.
+     * Closes a replaced flow on the peers that cannot store its replacement. For example, the new flow B has the same
+     * addresses and ports as flow A. A peer normally overwrites A when it receives B. But B may use a feature that the
+     * peer's Weir version lacks, such as source NAT. That peer never receives B, so it needs a close event for A.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -243,12 +243,12 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle TCP connections after a peer reconnects. While the peer was disconnected, a connection's FIN or RST
-     * may have passed through the peer without this node's knowledge. The probes find such closed connections.
+     * Probes idle TCP connections after a peer reconnects. While the peer was disconnected, it may have forwarded a FIN
+     * or RST that this node never saw. The probes find such closed connections.
      *
-     * <p>The network may route a reply to a probe through the peer too. If the peer lacked the flow, it would forward
-     * the reply without NAT, and the client would answer with an RST. So the probes wait until the peer has
-     * acknowledged all of this node's flows.
+     * <p>The probes wait until the peer has acknowledged all of this node's flows, because a reply to a probe may pass
+     * through the peer. A peer without the flow would forward that reply without NAT, and the client would answer with
+     * an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
@@ -280,7 +280,7 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** Starts or continues a scan of the flow table. A scan that a peer requests replaces a periodic scan. */
+    /** Starts or continues a scan of the flow table. A peer's request for a scan aborts a running periodic scan. */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS
@@ -333,7 +333,7 @@ final class FlowExchange {
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
                 .min()
-                .orElseGet(own::count); // no peer has received the full table yet, so all flows count
+                .orElseGet(own::count); // no peer has the full table yet, so every flow is unprotected
     }
 
     /**

@@ -19,7 +19,7 @@ final class FlowFingerprint {
 
     static final int BUCKETS = 1024;
 
-    /** The number of low bits in a flow's hash that cover its target and options, rather than its identity. */
+    /** The number of low bits of a flow's hash that are reserved for its target and options. */
     private static final int REST_BITS = 19;
 
     private static final long REST = (1 << REST_BITS) - 1;

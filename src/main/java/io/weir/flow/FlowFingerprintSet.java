@@ -118,7 +118,10 @@ final class FlowFingerprintSet {
         beganEmpty = size == 0;
     }
 
-    /** In these hash buckets, removes each flow that was not added again after {@link #begin}. Returns the count. */
+    /**
+     * Removes each flow that was not added again since {@link #begin} was called. Only flows in the given hash buckets
+     * are removed. Returns the number of removed flows.
+     */
     int sweep(BitSet buckets) {
         if (beganEmpty) {
             return 0;

@@ -21,7 +21,10 @@ import java.util.BitSet;
  */
 final class FlowFrameWriter {
 
-    /** The lowest supported frame version, used where possible. Version 1 hashed flows differently. */
+    /**
+     * The oldest supported frame version. A frame uses it unless the frame's content needs a newer version. Version 1
+     * is not supported, because it hashed flows differently.
+     */
     static final byte VERSION = 2;
 
     /** The frame version required to send a flow that has FIN or RST flags. */

@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Tracks which nodes, including this one, forward each flow. The code that receives a peer's flows uses this record to
- * handle a flow that several nodes forward.
+ * Tracks which nodes, including this one, forward each flow. When a peer reports a flow, the receiving code uses this
+ * information to handle the case that another node forwards the same flow.
  *
  * @param own this node's flow table
  * @param carried an index of the flows that this node forwards

@@ -127,8 +127,8 @@ final class IncomingStream {
             return;
         }
         if (state == State.LOST || state == State.SILENT) {
-            // This node follows no stream of the peer, so ask the peer to start a new one. SILENT means that the peer
-            // had disabled replication, but this frame suggests that it is enabled again.
+            // No stream from this peer is active, so ask the peer to start a new one. In state SILENT, the peer had
+            // disabled replication, but this frame suggests that the peer has enabled it again.
             sendRestartRequest(frame.stream(), now);
             return;
         }

@@ -38,7 +38,8 @@ final class OrphanedFlows {
 
     /**
      * @param shared whether this node has taken over its share of the absent node's flows
-     * @param tries how many more times to try taking over all remaining flows. An attempt fails if the table is full
+     * @param tries the number of attempts left to take over the remaining flows. An attempt fails if the flow table is
+     *     full
      */
     private record Absentee(boolean shared, int tries, long due) {}
 
@@ -63,8 +64,8 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // The node "other" went away earlier, and its flows were divided among the remaining nodes. The node
-                // that has just died may not have taken over its share yet, so divide the flows again.
+                // The node "other" left earlier, and the remaining nodes divided its flows. One of them, "owner", has
+                // now died, perhaps before it took over its share. So divide the flows of "other" again.
                 claim(other, survivors);
             }
         });
@@ -125,8 +126,9 @@ final class OrphanedFlows {
     }
 
     /**
-     * Whether this node should take over the flow. The node with the highest hash of node name and flow wins, so no
-     * messages are needed (rendezvous hashing, Thaler and Ravishankar 1998). This node is always a candidate.
+     * Whether this node should take over the flow. Each candidate node gets a score, which is a hash of its name and
+     * the flow. The highest score wins, so the nodes need no messages to agree (rendezvous hashing, Thaler and
+     * Ravishankar 1998). This node is always a candidate.
      */
     private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
         // All nodes must get the same hash, so use 0 as the secret key and hash only protocol, client and VIP.

@@ -46,7 +46,7 @@ final class ReplicatedFlows {
 
     /**
      * The maximum number of flow hashes to keep for a peer, as a multiple of the replica table's capacity. A peer with
-     * more flows counts as out of sync. This node does not request the missing flows until the peer has fewer flows.
+     * more flows counts as out of sync. Its missing flows are requested only once it is below the limit again.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -195,7 +195,8 @@ final class ReplicatedFlows {
      * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
      * not know which replicas the other nodes hold.
      *
-     * @param all whether all peers have sent all of their flows. If false, this method waits up to DROP_NANOS for them
+     * @param all whether all peers have sent all of their flows. If false, the cleanup is postponed until the replicas
+     *     have been unreported for DROP_NANOS
      */
     void drop(boolean all, long now) {
         if (!unreported || !all && now - unreportedSince < DROP_NANOS) {
@@ -278,9 +279,10 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN or RST of a flow that the peer has closed, but that this node also forwards. A batch can have two
-     * changes for the flow: first the FIN or RST, and then the close event at {@code index}. {@link #apply} uses only
-     * the last change. Without the FIN or RST, the flow would stay open in this node's flow table.
+     * Applies a FIN or RST that {@link #apply} would skip, because it uses only the last change of each flow.
+     *
+     * <p>A batch can report first a flow's FIN or RST, and then the end of the flow (at {@code index}). If this node
+     * forwards the flow too, it needs the FIN or RST. Otherwise the flow would stay open in this node's flow table.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -347,9 +349,9 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // Both this node and the peer forward the flows in kept(). Ask the peer to resend them later, so that the nodes
-        // can decide again who keeps each flow. A node gives a flow up by turning it into a replica. So skip the flows
-        // that the peer cannot store as replicas, because the peer would never give them up.
+        // result.kept() lists flows that both this node and the peer still forward. One node should give each flow up
+        // and keep only a replica. Ask the peer to resend these flows later, so that the nodes can decide again.
+        // Skip a flow if the peer cannot store a replica of it, because the peer would never give that flow up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -126,7 +126,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         enqueue(now -> exchange.addresses(current, now));
     }
 
-    /** Reports that the address hook has moved these addresses to this host. */
+    /** Reports that the {@code :address-hook} program has routed these addresses to this host. */
     public void routed(Set<IpAddress> moved) {
         enqueue(now -> exchange.routed(moved, now));
     }
@@ -157,7 +157,10 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return incomplete;
     }
 
-    /** Counts the local flows that a peer with an older Weir version cannot store. Empty during the initial sync. */
+    /**
+     * Counts the flows that this node withholds from a peer because the peer's Weir version is too old for them. The
+     * result is empty until this node has sent the peer the initial copy of its flows.
+     */
     public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
         CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
         enqueue(_ -> answer.complete(exchange.unheld(peer)));

@@ -14,22 +14,21 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Stores replicas of a peer's flows. This node may already have an entry with the same addresses and ports as one
-     * of the flows. The first rule that matches then applies:
+     * Stores replicas of a peer's flows. This node may already have a local entry with the same addresses and ports as
+     * a peer's flow. The first matching rule then decides:
      * <ol>
-     * <li>The entry has a different target or TCP sequence offset. It is another connection, and the newer connection
-     *     is kept.
-     * <li>The entry is a replica. It is replaced, even if it belongs to another peer.
-     * <li>This node's last packet of the flow is under two seconds old, or is newer than the peer's last packet. This
-     *     node keeps forwarding the flow.
-     * <li>The peer reports the flow as open, but here it is closing (full NAT) or the client has closed it (DSR). This
-     *     node keeps forwarding the flow.
-     * <li>In all other cases, the peer takes the flow over, and this node's entry becomes a replica.
+     * <li>If the two differ in target or TCP sequence offset, they are different connections. The newer one is kept.
+     * <li>If the local entry is a replica, it is replaced, even if it belongs to another peer.
+     * <li>If this node saw a packet of the flow in the last two seconds, or later than the peer did, this node keeps
+     *     forwarding the flow.
+     * <li>If the peer reports the flow as open although it is closing here, this node keeps forwarding the flow. This
+     *     rule covers closing full NAT flows, and DSR flows that the client has closed.
+     * <li>Otherwise, the peer takes the flow over, and the local entry becomes a replica.
      * </ol>
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
-    /** Removes the replicas of these flows. Replicas that belong to a different peer are left alone. */
+    /** Removes the replicas of these flows. A replica is removed only if it belongs to {@code owner}. */
     void remove(NodeId owner, List<FlowRecord> flows);
 
     /**
@@ -39,8 +38,10 @@ public interface Shadows {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Removes each of this peer's replicas for which {@code gone} returns true, and returns their number. Scans the
-     * whole table. The predicate may call {@link #handOver}, but only for replicas that the scan has already visited.
+     * Scans the whole table, and removes each replica of {@code owner} for which {@code gone} returns true. Returns the
+     * number of removed replicas.
+     *
+     * <p>{@code gone} may call {@link #handOver} during the scan, but must pass only replicas that it has already seen.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 

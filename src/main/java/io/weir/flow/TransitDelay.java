@@ -7,8 +7,9 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Delays below this value may be ignored. Correcting a flow's age for a delay costs a copy of the flow record. An
-     * error this small is harmless, because the data path compares ages with a tolerance of 500 ms.
+     * When a flow is replicated, the delay on the way is added to the flow's age, which requires a copy of the flow
+     * record. Delays below this value need not be added, because the data path compares ages with a tolerance of 500
+     * ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

@@ -56,7 +56,8 @@ final class VipMoves {
     /** Records that the network has just started to route these addresses to this host. */
     void routed(Set<IpAddress> moved, long now) {
         gained.addAll(moved);
-        // Both nodes keep a flow if they saw its last packets at about the same time. A reply to a probe ends that tie.
+        // If the old and the new node both saw a flow's last packets at about the same time, both keep the flow. Send
+        // probes, because the node that receives the reply then becomes the only owner.
         needsProbes = true;
         changedAt = now;
     }
@@ -77,7 +78,7 @@ final class VipMoves {
         }
     }
 
-    /** Whether to take over the flow. A closed flow is skipped, or both the old and the new node would log it. */
+    /** Whether to take over the flow. Closed flows are skipped, because otherwise both nodes would log them. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

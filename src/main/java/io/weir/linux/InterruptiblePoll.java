@@ -35,7 +35,10 @@ public final class InterruptiblePoll {
         }
     }
 
-    /** Waits for input or an error. Returns false after {@link #end} or a timeout. Pass -1 for no timeout. */
+    /**
+     * Waits until the descriptor has input or an error. Returns false if the wait times out, or if {@link #end} has
+     * been called. A timeout of -1 means no limit.
+     */
     public boolean awaitInput(int timeoutMillis) {
         if (ended) {
             return false; // the descriptors may already be closed

@@ -19,7 +19,10 @@ public final class LibbpfLibrary {
         return load(System.getProperty("weir.libbpf"));
     }
 
-    /** If a bundled copy is named but fails to load, the system's library is not tried, because it may be too old. */
+    /**
+     * Loads libbpf from the path {@code bundled}, or loads the system's libbpf if that path is null. If the bundled
+     * copy fails to load, there is no fallback, because the system's libbpf may be too old.
+     */
     static SymbolLookup load(@Nullable String bundled) {
         String library = bundled == null ? SYSTEM_LIBRARY : bundled;
         try {

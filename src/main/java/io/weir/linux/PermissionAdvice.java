@@ -28,6 +28,7 @@ public final class PermissionAdvice {
 
     /** Whether the calling thread has all capabilities needed to load and attach programs. */
     public static boolean hasCapabilities() {
+        // advice() returns REFUSED if no capability is missing.
         return advice().equals(REFUSED);
     }
 

@@ -34,7 +34,10 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The attached values. Each is stored under its default value: a CheckOptions has the key CheckOptions.NONE. */
+    /**
+     * The attached values. The key identifies the kind of value, and is that kind's default. For example, health check
+     * options are stored under the key {@code CheckOptions.NONE}.
+     */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -43,12 +46,11 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns the list with the extra value {@code note} attached. For example,
-     * {@code of(codes, options, CheckOptions.NONE)} attaches {@code options}, and {@code note(list, CheckOptions.NONE)}
-     * reads them back.
+     * Returns the list with the extra value {@code note} attached. For example, {@code of(codes, options,
+     * CheckOptions.NONE)} attaches {@code options}, and {@code note(list, CheckOptions.NONE)} reads them back.
      *
-     * @param none the key under which the value is stored, and also the default if no value is stored. An earlier value
-     *     with this key is replaced. Values with other keys are kept
+     * @param none the default value for this kind of note. It also serves as the note's key. An earlier note with this
+     *     key is replaced, and all other notes are kept
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
@@ -70,7 +72,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    /** Returns the value that is attached to the list under the key {@code none}, which is also the default result. */
+    /** Returns the value attached to the list under the key {@code none}. If there is no value, returns the key. */
     @SuppressWarnings("unchecked") // of() gives each value the same type as its key
     public static <N> N note(List<?> list, N none) {
         return list instanceof AnnotatedList<?> annotated ? (N) annotated.notes.getOrDefault(none, none) : none;

@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A node's BGP sessions, and the routes that the node announces. The routes cover its VIPs and its source NAT
- * addresses. {@link #sources} returns the routes for the source NAT addresses.
+ * A node's BGP sessions, and the routes that the node announces. There are routes to its VIPs ({@code vips}) and routes
+ * to its source NAT addresses ({@link #sources}).
  *
  * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */
@@ -19,7 +19,10 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         return new BgpStatus(AnnotatedList.of(vips, List.copyOf(sources), List.of()), sessions, trouble);
     }
 
-    /** Returns the routes for source NAT addresses. An {@link AnnotatedList} stores them with {@code vips}. */
+    /**
+     * Returns the routes to the source NAT addresses. They are not a component of this record. Instead, they are
+     * attached to the list {@code vips}; see {@link AnnotatedList}.
+     */
     public List<Source> sources() {
         return AnnotatedList.note(vips, List.of());
     }
@@ -51,8 +54,8 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     /**
-     * A BGP prefix that attracts the replies sent to source NAT addresses. It is either a network that all nodes
-     * announce, or a host route that only this node announces.
+     * A prefix of source NAT addresses. It is announced by BGP so that the targets' replies reach the load balancer. It
+     * is either a network that all nodes announce, or a host route that only this node announces.
      *
      * @param withheld the reason why the prefix is not announced; empty if it is announced
      */

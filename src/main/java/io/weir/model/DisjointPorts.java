@@ -9,7 +9,10 @@ public final class DisjointPorts<T> {
 
     private final TreeMap<PortRange, T> owners = new TreeMap<>();
 
-    /** Adds the range. If it overlaps an existing range, returns that range's owner instead. */
+    /**
+     * Adds the range and returns empty. If it overlaps an existing range, adds nothing and returns the owner of the
+     * existing range.
+     */
     public Optional<T> add(PortRange ports, T owner) {
         Map.Entry<PortRange, T> below = owners.floorEntry(new PortRange(ports.last(), PortRange.MAX_PORT));
         if (below != null && below.getKey().overlaps(ports)) {

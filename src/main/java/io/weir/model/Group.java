@@ -11,7 +11,10 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** Weights need not sum to 100, but in a group of up to this size, users often mean them as percentages. */
+    /**
+     * In a group of at most this many targets, users often mean the weights as percentages. Even so, the weights need
+     * not sum to 100.
+     */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {

@@ -91,9 +91,9 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. A check's {@link #options()} are stored with its list of statuses
-     * (see {@link AnnotatedList}). If {@code codes} is a plain list, the copy keeps this check's options. If
-     * {@code codes} is an AnnotatedList, the copy gets the options that are stored with {@code codes}.
+     * Returns a copy with new expected HTTP statuses. The copy normally keeps this check's {@link #options()}. The
+     * exception is if {@code codes} is an {@link AnnotatedList}. Such a list carries its own check options, and the
+     * copy uses those.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

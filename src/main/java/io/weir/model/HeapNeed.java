@@ -22,8 +22,8 @@ public final class HeapNeed {
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
     /**
-     * The heap bytes for a target that has its own health check. A reload converts each such check to text, including
-     * all default values, and that text needs heap too.
+     * The extra heap bytes for a target that defines its own health check settings. A reload converts these settings to
+     * text, including all default values, and that text takes up heap.
      */
     private static final long OWN_CHECK = 2_500;
 

@@ -122,8 +122,10 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     }
 
     /**
-     * Formats an IPv4 address, and the port unless it is negative. Without the C2 compiler, filling an array from its
-     * end is several times faster than concatenating the numbers.
+     * Formats an IPv4 address and a port. A negative port is omitted.
+     *
+     * <p>The text is built backwards in an array. That is several times faster than string concatenation, unless the
+     * JVM's C2 compiler has optimized the code.
      */
     private String dottedQuad(int port) {
         byte[] text = new byte["255.255.255.255:2147483647 ".length()];

@@ -21,7 +21,10 @@ import java.util.stream.Stream;
 public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {
 
-    /** The maximum number of listeners. A port range counts as up to 30, because it is stored as aligned blocks. */
+    /**
+     * The maximum number of listeners. A port range is split into at most 30 blocks (see {@link PortRange#blocks}), and
+     * each block counts as one listener.
+     */
     public static final int MAX_LISTENERS = 65_536;
 
     public Listen {

@@ -63,7 +63,7 @@ public final class ProxyOption<T> {
     /** The targets' UDP port for {@link Encapsulation#GUE}. */
     public static final ProxyOption<Integer> GUE_PORT = new ProxyOption<>("guePort", 6080, Endpoint::requirePort);
 
-    /** When the VIP is announced by BGP. */
+    /** The condition under which BGP announces the VIP. */
     public static final ProxyOption<Announce> ANNOUNCE = new ProxyOption<>("announce", Announce.ALWAYS);
 
     /** The load-balancing algorithm. If empty, the algorithm from the node's settings is used. */

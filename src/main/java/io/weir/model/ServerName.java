@@ -20,8 +20,8 @@ final class ServerName {
     private static final Pattern NUMBER = Pattern.compile("[0-9]+");
 
     /**
-     * The characters that a server name must not contain, including the dashes and curly quotes of word processors.
-     * Underscores are not valid in host names, but are allowed because clients send them.
+     * The characters that are forbidden in a server name. They include the typographic dashes and quotes that word
+     * processors insert. Underscores are not valid in host names, but are allowed because clients send them.
      */
     private static final Pattern FORBIDDEN = Pattern.compile(
             "[\\p{ASCII}\\p{C}\\p{Z}\\u2010-\\u201f\\u2212\\ufffc\\ufffd&&[^a-z0-9_\\-\\u200c\\u200d]]");

@@ -148,9 +148,10 @@ public record Settings(
     }
 
     /**
-     * The settings that were added after the first release. New components in the public record would break users'
-     * code, and a record cannot have other fields. As a workaround, {@link AnnotatedList} attaches these settings to a
-     * list that the record already contains. That list is the cluster's seeds, although it is unrelated to them.
+     * The settings that were added after the first release. They cannot be components of {@link Settings}, because new
+     * components would break users' code. A record cannot have other fields either. As a workaround, {@link
+     * AnnotatedList} attaches these settings to an existing list: the cluster's seeds. The settings have nothing to do
+     * with the seeds.
      */
     private record Hidden(
             List<IpAddress> sourceAddresses,

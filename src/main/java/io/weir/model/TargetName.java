@@ -8,7 +8,10 @@ import java.util.Optional;
  * name with an optional port, or a target's name from the configuration.
  */
 public record TargetName(String text) {
-    /** Parses a name, and normalizes an IP address. Returns empty for an address with a port, and for invalid text. */
+    /**
+     * Parses the text. A bare IP address is normalized. Returns empty if the text is invalid, or if it is an IP address
+     * with a port, which {@link #address} parses.
+     */
     public static Optional<TargetName> of(String text) {
         try {
             return Optional.of(new TargetName(

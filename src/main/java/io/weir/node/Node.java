@@ -222,8 +222,7 @@ public final class Node implements AutoCloseable {
         requireListening();
         statistics.start();
 
-        // 5. Join the cluster. The cluster service is added to the resources a second time, because resources close in
-        //    reverse order, and the node must leave the cluster before the components of steps 2 to 4 are closed.
+        // 5. Join the cluster.
         this.shared = resources.add(
                 new SharedConfiguration(
                         own, stored, clusterService, local, probes::unresolved, vips::roles, discovery, counts),
@@ -232,6 +231,8 @@ public final class Node implements AutoCloseable {
         clusterService.ifPresent(cluster -> {
             cluster.watchMembers(scheduler, dataplane, engine::announce);
             cluster.start(engine, probes);
+            // Add the cluster service a second time, because resources are closed in reverse order. The node must leave
+            // the cluster before the components of steps 2 to 4 are closed.
             resources.add(cluster, ClusterService::close);
         });
 

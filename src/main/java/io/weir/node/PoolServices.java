@@ -35,7 +35,7 @@ final class PoolServices implements AutoCloseable {
     private long lastRound;
     private long minPauseMs;
 
-    /** Whether a proxy uses the persistence table, as of the snapshot of {@link #examinedGeneration}. */
+    /** Whether any proxy uses the persistence table. Recomputed when the engine's snapshot changes. */
     private boolean isUsed;
 
     private long examinedGeneration = -1;

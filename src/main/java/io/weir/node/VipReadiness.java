@@ -41,7 +41,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout for entering standby: long enough for a new peer to sync, and for three polls by keepalived. */
+    /**
+     * The timeout for entering standby. It gives a peer that has just started time to synchronize. It also gives
+     * keepalived time to check this node's readiness three times.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -28,8 +28,8 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // The largest remainders get the leftover units. A zero weight has remainder 0 and never gets a unit, because
-        // there are always more nonzero remainders than leftover units.
+        // The largest remainders get the leftover units. The units run out before the nonzero remainders do. So a zero
+        // weight, whose remainder is 0, never gets a unit.
         IntStream.range(0, weights.length)
                 .boxed()
                 .sorted((a, b) -> Long.compare(remainders[b], remainders[a])) // stable: ties keep their order

@@ -56,8 +56,9 @@ public record Backups(int minTargets, UseBackups use) {
     }
 
     /**
-     * Selects the targets that get traffic in place of missing primaries. If no target at all is available, failing
-     * targets qualify too, because a failing target is better than none. Drained and disabled targets never qualify.
+     * Selects the targets that get traffic in place of unavailable primaries. Normally only available targets can be
+     * selected. If no target is available, a failing target can be selected, because it is better than none. Drained
+     * and disabled targets are never selected.
      */
     private Predicate<Member> activated(List<Member> members) {
         long ordinary = members.stream()

@@ -30,7 +30,7 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** Whether this cause excludes a target even if no other target is left. False for UNHEALTHY, for example. */
+    /** Whether a target with this cause is never used, even as a last resort. False for UNHEALTHY, for example. */
     boolean isFirm() {
         return firm;
     }

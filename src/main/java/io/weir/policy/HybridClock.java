@@ -38,8 +38,10 @@ public record HybridClock(HybridTime time) {
     }
 
     /**
-     * Returns the timestamp for a new value that replaces one with the timestamp {@code known}. The result is this
-     * clock's time if that is later than {@code known}. Otherwise it is the timestamp just after {@code known}.
+     * Returns a timestamp for overwriting a value. Normally this is the clock's time. If that time is not later than
+     * {@code known}, returns the timestamp just after {@code known}.
+     *
+     * @param known the timestamp of the old value, if there is one
      */
     public HybridTime after(Optional<HybridTime> known) {
         return known.filter(other -> other.compareTo(time) >= 0)

@@ -14,7 +14,10 @@ import java.util.stream.IntStream;
  */
 public record Imbalance(List<Load> loads, int absent) {
 
-    /** The tolerated imbalance. Hashing alone causes a few percent, which is not worth resetting connections. */
+    /**
+     * The tolerated imbalance. Hashing alone causes an imbalance of a few percent, which does not justify resetting
+     * connections.
+     */
     public static final int TOLERANCE_PERCENT = 5;
 
     /**

@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 /** Builds the round-robin table. Each target gets slots in proportion to its weight, and they are evenly spaced. */
 public final class RoundRobinTable {
     /**
-     * The table needs this many slots per target, so that the data path has room to list the table's targets. That list
-     * may have one entry for every 16 slots. A target takes two entries (index and weight), hence 2 × 16. See
-     * {@code bpf/select/members.h}.
+     * The number of table slots that each target needs. The data path keeps a list of the table's targets in a separate
+     * map (see {@code bpf/select/members.h}). The table's size limits that list to one entry per 16 slots. Each target
+     * takes two entries, its index and its weight, so it needs 2 × 16 slots.
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 

@@ -48,8 +48,8 @@ public final class TableSize {
     }
 
     /**
-     * Returns the smallest of the {@link #SIZES}, from 4,099 up, that gives every target at least 100 slots. If no size
-     * is large enough, returns the largest one allowed (see {@link #MANY_TARGETS}).
+     * Returns the smallest of the {@link #SIZES} that gives every target at least 100 slots. The result is at least
+     * 4,099. If no allowed size is large enough, returns the largest allowed size (see {@link #MANY_TARGETS}).
      */
     private static int best(int[] weights) {
         long total = 0;

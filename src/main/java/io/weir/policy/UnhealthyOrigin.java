@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Tells whether a target is only presumed to be unhealthy, and why. Such a target gets new connections only if its
- * group has no healthy target left.
+ * Tells why a target counts as unhealthy although it has not failed a check on this node. Such a target gets new
+ * connections only if its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** Nothing is presumed: the target's status, healthy or unhealthy, is not in doubt. */
+    /** The target's status, healthy or unhealthy, is not in doubt. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,

@@ -112,9 +112,10 @@ public final class Weights {
     /**
      * A target's effective weight.
      *
-     * @param weight the weight for display, rounded and on the scale of the configured weights; 0 for none or nearly
-     *     none
-     * @param parts the precise relative weight, which is used to fill the Maglev table; 0 for none
+     * @param weight the weight for display, on the same scale as the configured weights. It is rounded, so a very small
+     *     weight is shown as 0
+     * @param parts the precise relative weight, which is used to fill the Maglev table. It is 0 if the target gets no
+     *     new connections
      */
     public record Effective(int weight, int parts, Reason reason) {}
 
@@ -217,8 +218,9 @@ public final class Weights {
     }
 
     /**
-     * Returns the reason to display for the weight of a target that has no problem itself. Its weight can still change,
-     * through least connections or because it takes over traffic from other targets.
+     * Explains the effective weight of a healthy target. That weight can differ from the configured weight for two
+     * reasons: the least-connections algorithm has adjusted it, or the target has taken over traffic from other
+     * targets.
      */
     private static Reason undisturbed(List<Candidate> candidates) {
         if (candidates.stream().anyMatch(candidate -> candidate.connectionsFactor() != 1)) {

@@ -48,7 +48,7 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    /** Without NO_PROXY, each connect would build and parse a URI to ask for a SOCKS proxy. */
+    /** NO_PROXY skips the search for a SOCKS proxy, which would build and parse a URI on each connect. */
     private final Socket socket = new Socket(Proxy.NO_PROXY);
 
     private final Tls tls;
@@ -103,12 +103,12 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the target's SYN-ACK, but does not complete the handshake, which MySQL and MariaDB would count as a
-     * failed login. Turning TCP_QUICKACK off makes the kernel delay the final ACK by 200 ms. The socket is closed
-     * during that delay, so the target gets an RST instead of the ACK.
+     * Waits for the target's SYN-ACK, but does not complete the handshake. MySQL and MariaDB would count a completed
+     * handshake as a failed login. Turning TCP_QUICKACK off makes the kernel delay the final ACK by 200 ms. The socket
+     * is closed during that delay, so the target gets an RST instead of the ACK.
      *
-     * <p>On an overloaded host, the ACK can leave before the socket is closed. The application then sees a reset
-     * connection.
+     * <p>On an overloaded host, the ACK can leave before the socket is closed. The target's application then sees a
+     * reset connection.
      */
     void halfOpen(Probe probe) throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
@@ -188,8 +188,8 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Converts an exception on this connection into a check result. Uses the kernel's error text, unless the deadline
-     * closed the socket.
+     * Converts an exception on this connection into a check result. If the check's deadline closed the socket, the
+     * result is a timeout. Otherwise the result is based on the kernel's error text.
      */
     CheckResult failureResult(IOException failure) {
         if (abandoned) {
@@ -230,7 +230,7 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    /** Sends a PROXY header with this connection's addresses, as a server may reject a header without addresses. */
+    /** Sends a PROXY header with this connection's addresses. A server may reject a header that has no addresses. */
     private static void sendProxyHeader(ProxyProtocol version, Socket socket) throws IOException {
         IpAddress from = IpAddress.of(socket.getLocalAddress());
         IpAddress to = IpAddress.of(socket.getInetAddress());

@@ -12,7 +12,7 @@ public enum CheckError {
     CONNECTION_CLOSED,
     /** The target sent no complete response within the check's timeout. */
     TIMEOUT,
-    /** No router is reachable, or the next hop does not answer ARP or neighbor discovery. */
+    /** This host has a route, but the router or the target does not answer, for example to an ARP request. */
     NO_ROUTE,
     /** This host has no route to the target, or the link of that route is down. */
     NETWORK_UNREACHABLE,

@@ -37,7 +37,8 @@ final class DnsCacheFile {
     SortedMap<String, List<IpAddress>> read() {
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         try {
-            String text = file.read().orElse(""); // invalid UTF-8 affects only the line that contains it
+            // Reading does not fail on invalid UTF-8. Only the line with the invalid bytes is skipped below.
+            String text = file.read().orElse("");
             int damaged = 0;
             for (String line : (Iterable<String>) text.lines()::iterator) {
                 if (names.size() < MAX_NAMES && !add(line, names)) {

@@ -153,12 +153,13 @@ public final class DnsResolver implements NameResolver {
     }
 
     /**
-     * Repeats the query over TCP if the answer is large, even if it is not marked as truncated. By default, Consul
-     * silently drops the records that do not fit, so each UDP answer would list different targets.
+     * Looks up SRV records. If the UDP answer is large, repeats the query over TCP, even if the answer is not marked as
+     * truncated. This is needed for Consul, which by default silently omits the records that do not fit. Each of its
+     * UDP answers would list different targets.
      */
     @Override
     public CompletableFuture<ServiceAnswer> services(String name) {
-        session(); // reads a changed resolv.conf
+        session(); // reloads resolv.conf if the file has changed
         return services(name, ResolverConfig.getCurrentConfig(), false);
     }
 

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 public final class HealthChecks implements AutoCloseable {
 
     /**
-     * With direct server return, a check connects to the VIP on the target. If that fails, {@link #explain} tries the
-     * target's real address, with this timeout.
+     * The timeout for the second attempt that {@link #explain} makes after a failed check in direct server return mode.
+     * The check is addressed to the VIP, and the second attempt to the target's real address.
      */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
@@ -79,8 +79,9 @@ public final class HealthChecks implements AutoCloseable {
     }
 
     /**
-     * With direct server return, a check connects to the VIP on the target. If the check has failed, this method tries
-     * the target's own address. If the target answers there, the result gets a hint that the target may lack the VIP.
+     * Adds a hint to a failed check in direct server return mode. Such a check is sent to the target but addressed to
+     * the VIP. This method tries the target's real address instead. If the target answers there, the hint says that the
+     * VIP may not be configured on the target.
      */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.way().detour();

@@ -27,9 +27,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks targets periodically, and reports when one becomes healthy or unhealthy. One thread starts the checks, and
- * each check runs on its own virtual thread. A failed target is reported after at most
- * {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap. So if the timeout exceeds the
- * interval, the effective interval is the timeout, rounded up to whole intervals.
+ * each check runs on its own virtual thread.
+ *
+ * <p>Detecting a failed target takes at most {@code interval × unhealthy-threshold + timeout}. Two checks of one target
+ * never overlap. So if the timeout exceeds the interval, the effective interval is the timeout, rounded up to whole
+ * intervals.
  */
 public final class HealthProber implements AutoCloseable {
 
@@ -100,8 +102,8 @@ public final class HealthProber implements AutoCloseable {
         private boolean hasRouteChanged;
 
         /**
-         * Whether a check has failed through the target's fault since the target was last healthy. Failures caused by
-         * this host's own link or route do not count.
+         * Whether a check has failed since the target was last healthy. A failure does not count if this host's own
+         * link or route caused it.
          */
         private boolean hasOwnFailure;
 
@@ -133,8 +135,8 @@ public final class HealthProber implements AutoCloseable {
      * unless its interval has changed.
      *
      * @param remembered targets that are not checked now, but whose status is kept in case they are added again
-     * @param known returns a new target's initial status, for example from before a restart. Changing that status takes
-     *     the usual number of consecutive results
+     * @param known returns a new target's initial status, for example its status before a restart. A target that starts
+     *     as healthy or unhealthy changes its status only after the usual number of consecutive check results
      */
     public void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {

@@ -33,7 +33,7 @@ public final class NameWatch implements AutoCloseable {
     /** Receives the results. Calls come from one thread at a time, and in order. They must not block. */
     public interface Sink {
 
-        /** For a caller that polls {@link NameWatch#status}. */
+        /** Ignores all results. Use it if you poll {@link NameWatch#status} instead. */
         Sink NONE = new Sink() {
             @Override
             public void resolved(NameStatus status) {}

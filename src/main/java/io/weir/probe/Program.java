@@ -92,7 +92,8 @@ public final class Program {
                     .daemon()
                     .start(() -> read(process.getInputStream(), line, hasLine));
             hasEnded = awaitEnd(process, timeout, isCancelled);
-            // The line can stay unfinished, because a hanging program or its child keeps the pipe open.
+            // Wait only briefly for the first line. It may never end, because a hanging program or its child can keep
+            // the pipe open.
             hasLine.completeOnTimeout(false, OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
             return new Outcome(

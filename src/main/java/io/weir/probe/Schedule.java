@@ -107,7 +107,10 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Schedules a task's next run. Skips missed runs, and any run that jitter could shift into the past. */
+    /**
+     * Schedules a task's next run, and skips any missed runs. Jitter can make a run earlier, so the run's regular time
+     * must be more than the maximum jitter after {@code now}.
+     */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.regular, entry.interval) + 1);

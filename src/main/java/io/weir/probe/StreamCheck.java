@@ -9,7 +9,7 @@ import java.util.List;
 /** The checks {@code :type :tcp} and {@code :tls}, which connect and run any configured send and expect steps. */
 record StreamCheck() implements Check {
 
-    /** The target may be a MySQL server. After sending the PROXY header, wait this long for a MySQL greeting. */
+    /** How long to wait for a MySQL greeting after sending the PROXY header, in case the target is a MySQL server. */
     private static final int GREETING_TIMEOUT_MS = 100;
 
     @Override

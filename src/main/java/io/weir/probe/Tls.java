@@ -78,7 +78,10 @@ final class Tls {
         return secured;
     }
 
-    /** Omits SNI for IP addresses and for names with an underscore. DNS allows underscores, but RFC 6066 does not. */
+    /**
+     * Returns the server name to send as SNI. The list is empty for an IP address, and for a name with an underscore.
+     * DNS allows underscores, but SNI (RFC 6066) does not.
+     */
     private static List<SNIServerName> serverNames(String peer) {
         boolean isName = !peer.contains(":") && !peer.matches("(.*\\.)?[0-9]+");
         return isName && peer.indexOf('_') < 0 ? List.of(new SNIHostName(peer)) : List.of();

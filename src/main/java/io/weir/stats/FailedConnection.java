@@ -25,7 +25,7 @@ public record FailedConnection(
         Optional<String> reason,
         boolean isPending) {
 
-    /** Whether the filter selects this connection. A filter on the connection state never matches a failure. */
+    /** Whether the filter selects this attempt. A failed attempt has no state, so a filter by state never matches. */
     public boolean matches(ConnectionFilter filter) {
         return filter.state().isEmpty()
                 && filter.protocol().map(protocol::equals).orElse(true)

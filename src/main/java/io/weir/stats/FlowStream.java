@@ -28,7 +28,10 @@ public final class FlowStream implements AutoCloseable {
     /** The pause after a batch when flow replication is on. Replication needs each event quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** The reader's longest sleep. During an upgrade, the old BPF programs may still run, and they never wake it. */
+    /**
+     * The longest time that the reader sleeps without a wakeup. The limit is needed during an upgrade, when the old BPF
+     * programs may still run. They do not wake this reader.
+     */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;

@@ -9,7 +9,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class Histogram {
 
     private final List<Duration> bounds;
-    /** One counter per bucket, followed by the count of values above the last bound and the sum of all nanoseconds. */
+    /**
+     * One counter per bucket, then two more elements. The first of the two counts the values above the last bound. The
+     * second is the sum of all values, in nanoseconds.
+     */
     private final AtomicLongArray counts;
 
     /** @param bounds the inclusive upper bounds of the buckets, in ascending order */

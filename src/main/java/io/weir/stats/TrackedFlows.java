@@ -26,7 +26,7 @@ public interface TrackedFlows {
      */
     void walk(Predicate<TrackedFlow> visitor);
 
-    /** Like {@link #walk}, but visits only the flows whose key is {@code wanted}. Skipping a flow is cheap. */
+    /** Like {@link #walk}, but skips each flow whose key fails the test {@code wanted}. Skipping a flow is cheap. */
     void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor);
 
     /** Returns the flows that still exist for these sorted keys, in the same order. */

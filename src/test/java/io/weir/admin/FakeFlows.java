@@ -49,7 +49,7 @@ public final class FakeFlows implements WalkedFlows {
         flows.forEach(afterEnd);
     }
 
-    /** Names the proxy and the targets of these connections. */
+    /** Returns a lookup in which every proxy is named "web", and target number N is 10.0.0.N:8080. */
     static IndexLookup names() {
         return new IndexLookup() {
             @Override

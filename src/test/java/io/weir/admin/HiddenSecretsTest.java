@@ -32,7 +32,7 @@ class HiddenSecretsTest {
     }
 
     @Test
-    void the_admin_api_hides_secrets_and_keeps_them_when_the_redacted_configuration_is_sent_back() {
+    void sending_a_redacted_configuration_back_to_the_admin_api_keeps_the_secrets() {
         Map<String, Object> shown = ConfigCodec.tree(RUNNING);
         assertThat(shown.toString()).contains("admin-api").doesNotContain("s3cret");
         Map<String, Object> json = asInJson(shown);

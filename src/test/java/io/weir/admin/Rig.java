@@ -130,7 +130,7 @@ public final class Rig implements AutoCloseable {
         admin = AdminServer.start(settings, node());
     }
 
-    /** Adds an SNI route to the proxy "web", and counts 41 routed TLS ClientHellos and 2 with unknown names. */
+    /** Adds an SNI route to the proxy "web". Sets its ClientHello counters to 41 routed and 2 with unknown names. */
     public void routeByName() {
         operations
                 .sniRoutes("web")

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Closes test nodes ({@link Rig}) in the background while the next tests run, because closing is slow. When the admin
- * API stops, it waits half a second for idle connections, and both the CLI and a browser leave some open.
+ * Closes test nodes ({@link Rig}) in the background while the next tests run. Closing is slow, because the CLI and
+ * browsers leave idle connections open. The admin API waits half a second for those connections when it stops.
  */
 public final class StoppingRigs implements AutoCloseable {
 

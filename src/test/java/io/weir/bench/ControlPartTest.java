@@ -21,7 +21,7 @@ class ControlPartTest {
     private static final double FAILS = Double.NaN;
 
     @Test
-    void two_versions_are_benchmarked_alternately_and_judged_by_the_median_ratio_of_their_times() throws Exception {
+    void two_versions_are_compared_by_the_median_ratio_of_their_times() throws Exception {
         // There are three rounds. The current code runs first in rounds 1 and 3, and the release in round 2.
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
@@ -40,8 +40,9 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failure_of_the_compared_version_is_an_error_for_a_release_but_only_a_note_for_other_commits()
+    void a_failed_benchmark_of_the_other_version_is_fatal_only_for_a_release()
             throws Exception {
+        // If the other version is an unreleased commit, its failure only adds a note to the row.
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

@@ -28,8 +28,9 @@ class ConnectionParserTest {
                 "{'protocol':'sctp','newer':{'client':'x','list':[{}]},'client':'c','newest':1,'state':'newer'}",
                 "{}"
             })
-    void a_connection_is_read_as_from_a_json_tree_with_missing_reordered_and_unknown_fields(String row)
+    void the_streaming_parser_returns_the_same_connections_as_the_tree_parser(String row)
             throws IOException {
+        // The rows include missing, reordered and unknown fields.
         byte[] page = bytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
 
         assertThat(ConnectionParser.page(page))

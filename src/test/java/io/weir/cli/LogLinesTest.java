@@ -38,7 +38,8 @@ class LogLinesTest {
     }
 
     @Test
-    void log_lines_begin_with_time_and_level_and_have_stack_traces_only_on_request() {
+    void log_lines_include_stack_traces_only_on_request() {
+        // In both cases, the output begins with the time and the level.
         LoggingEvent event = new LoggingEvent(
                 "",
                 new LoggerContext().getLogger("any"),

@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_resolves_to_this_node_after_this_node_dialed_the_vip_and_reached_itself() {
+    void a_vip_resolves_to_the_local_node_if_the_local_node_answered_on_it() {
         aliases.answered(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.leadsToMember(VIP, 1)).isTrue();

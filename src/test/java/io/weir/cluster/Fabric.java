@@ -138,7 +138,8 @@ public final class Fabric implements AutoCloseable {
     }
 
     /**
-     * Gives a node a second address, like a VIP. Nodes that start later also contact that address to join the cluster.
+     * Gives a node a second address, which simulates a VIP. Nodes that start later use this address as an additional
+     * seed to join the cluster.
      */
     void layVip(int node) throws IOException {
         vip = Optional.of(new Seed(net + 200, PORT));

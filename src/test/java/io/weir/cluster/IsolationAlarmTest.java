@@ -13,8 +13,9 @@ class IsolationAlarmTest {
 
     private final IsolationAlarm alarm = new IsolationAlarm(Duration.ofNanos(100), START);
 
+    /** The alarm is raised only once, and is cleared when a peer is found. */
     @Test
-    void the_isolation_alarm_is_raised_once_after_a_delay_and_cleared_when_a_peer_is_found() {
+    void an_isolated_node_raises_the_alarm_after_a_delay() {
         assertThat(alarm.update(true, START + 99)).isEqualTo(Change.NONE);
         assertThat(alarm.isRaised()).isFalse();
         assertThat(alarm.update(true, START + 100)).isEqualTo(Change.ALONE);

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests which addresses readiness and {@code weir cluster sync} wait for. */
+/**
+ * Tests which addresses count as "joining". The readiness check and {@code weir cluster sync} wait for the nodes at
+ * these addresses to join the cluster.
+ */
 class JoiningAddressesTest {
 
     private static final PeerAddress SELF = new PeerAddress("192.0.2.1", 7946);
@@ -23,28 +26,28 @@ class JoiningAddressesTest {
     private final PeerSearch search = new PeerSearch(List.of(SEED), SELF, aliases, Duration.ofSeconds(10));
 
     @Test
-    void an_address_that_accepts_connections_but_never_joins_is_awaited_only_until_the_timeout() {
+    void a_reachable_address_that_never_joins_counts_as_joining_only_until_the_timeout() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT - 1)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT)).isEmpty();
     }
 
     @Test
-    void the_timeout_restarts_after_the_address_has_refused_a_connection() {
+    void the_join_timeout_of_an_address_restarts_after_a_refused_connection() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> true, TIMEOUT)).isEmpty();
         assertThat(search.joining(_ -> false, TIMEOUT + 1)).containsExactly(SEED);
     }
 
     @Test
-    void the_host_name_of_a_member_is_not_awaited_when_its_alias_has_expired() {
+    void a_members_host_name_does_not_count_as_joining_even_after_its_alias_expires() {
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();
     }
 
     @Test
-    void a_node_with_a_host_name_is_listed_once_under_its_advertised_address() {
+    void a_joining_node_is_listed_by_its_advertised_address_not_its_host_name() {
         aliases.answered(SEED, PEER, 0);
         search.met(PEER);
         assertThat(search.joining(_ -> false, 0)).containsExactly(PEER);

@@ -37,7 +37,10 @@ class MembershipTest {
 
     private static final Keyring OTHER_KEYS = Keyring.parse("keys", "02".repeat(32));
 
-    /** A longer wait would prove nothing, because no address counts as joining after the join timeout. */
+    /**
+     * How long a test waits for a node to give up on a seed. After the join timeout, a node gives up on every seed
+     * anyway, so a longer wait would prove nothing.
+     */
     private static final Duration BEFORE_JOIN_TIMEOUT = PeerSearch.JOIN_TIMEOUT.minusSeconds(5);
 
     private static void measured(String what, BooleanSupplier condition) {
@@ -69,7 +72,8 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_does_not_wait_for_a_seed_that_is_stopped_or_unreachable_or_has_other_keys() throws IOException {
+    void a_node_does_not_wait_for_seeds_that_it_cannot_join() throws IOException {
+        // The first seed has other keys, the second is stopped, and the third is unreachable.
         try (Fabric fabric = new Fabric(2);
                 ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 // Two connections fill the backlog, so the kernel drops further SYNs.
@@ -167,7 +171,7 @@ class MembershipTest {
      * one connection per member. If the node kept dialing both addresses, each new connection would replace the other.
      */
     @Test
-    void nodes_stop_dialing_a_seed_address_if_it_leads_to_an_already_connected_member() throws IOException {
+    void nodes_stop_dialing_a_second_address_of_a_connected_member() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             fabric.layVip(2);
             fabric.start(1);
@@ -217,7 +221,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_without_peers_reports_its_unreachable_seed_addresses_until_one_answers() throws IOException {
+    void a_lone_node_reports_its_seeds_as_unreachable_until_a_seed_answers() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             Membership first = fabric.start(1);
             Await.until("it says that it is alone", () -> first.alone().isPresent());

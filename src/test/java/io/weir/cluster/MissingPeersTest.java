@@ -36,7 +36,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_new_seed_list_replaces_the_old_one_and_the_node_never_contacts_itself() {
+    void a_node_contacts_only_the_new_seeds_and_skips_its_own_address() {
         missing.seeds(List.of(address(1), address(3), address(4)));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
     }
@@ -60,7 +60,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void the_seed_address_of_a_forgotten_node_is_still_contacted_but_not_reported_as_missing() {
+    void a_forgotten_seed_is_still_contacted_but_not_reported_as_missing() {
         missing.met(address(9));
 
         missing.forget(Set.of(address(3), address(9))::contains);

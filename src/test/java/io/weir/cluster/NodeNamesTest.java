@@ -39,7 +39,7 @@ class NodeNamesTest {
     }
 
     @Test
-    void a_node_name_is_displayed_with_the_node_id_only_if_two_nodes_have_that_name() {
+    void the_node_id_is_displayed_only_if_two_nodes_share_a_name() {
         meet(ONE, "left");
         meet(TWO, "right");
         assertThat(names.of(ONE, List.of(ONE, TWO))).isEqualTo("left");
@@ -66,7 +66,7 @@ class NodeNamesTest {
 
     @Test
     @Tag("cluster")
-    void peers_learn_each_others_host_names_and_remember_those_of_dead_nodes() throws IOException {
+    void a_node_remembers_the_host_name_of_a_peer_after_the_peer_dies() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             Membership named = fabric.start(1, "left");
             Membership plain = fabric.start(2);

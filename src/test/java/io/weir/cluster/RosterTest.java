@@ -64,7 +64,7 @@ class RosterTest {
     }
 
     @Test
-    void a_second_connection_to_a_cluster_member_through_a_vip_is_refused() {
+    void a_connection_through_a_vip_is_refused_if_the_answering_node_is_already_a_member() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);
@@ -136,7 +136,7 @@ class RosterTest {
     }
 
     @Test
-    void no_death_is_reported_for_a_node_that_was_refused_because_of_its_duplicate_name() {
+    void a_refused_node_with_a_duplicate_name_is_not_declared_dead() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

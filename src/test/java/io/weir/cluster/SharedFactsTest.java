@@ -204,7 +204,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void all_nodes_use_a_target_again_when_the_only_node_that_saw_it_fail_stops_checking_it() {
+    void a_node_withdraws_its_failure_report_when_it_stops_checking_the_target() {
         healthIs(0, Status.UNHEALTHY, "connection refused");
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
 

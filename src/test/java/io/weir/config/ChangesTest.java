@@ -118,12 +118,13 @@ class ChangesTest {
     }
 
     @Test
-    void a_diff_is_empty_for_equal_configurations_and_lists_the_same_keys_in_both_directions() {
+    void swapping_the_two_configurations_does_not_change_which_keys_differ() {
         Seed.times(100, random -> {
             Desired one = new RandomConfig(random.nextLong()).desired();
             Desired other = new RandomConfig(random.nextLong()).desired();
             List<io.weir.model.Proxy> turned = new java.util.ArrayList<>(one.proxies());
             Collections.reverse(turned);
+            // Equal configurations have no differences, even if their proxies are in another order.
             assertThat(Changes.between(one, ConfigFile.parse(ConfigText.of(one), "same")))
                     .isEmpty();
             assertThat(Changes.between(one, new Desired(turned, one.settings())))

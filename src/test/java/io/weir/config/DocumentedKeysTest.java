@@ -16,7 +16,8 @@ import org.junit.jupiter.api.TestFactory;
 
 /**
  * Checks that the manual's configuration tables list every key that the code declares, in the same order. The code also
- * defines each key's meaning, default and range. A table cell must start with that text, but may continue after it.
+ * has a text for each key's meaning, default and range. Each table cell must start with the text from the code, and may
+ * add more.
  */
 final class DocumentedKeysTest {
 
@@ -57,8 +58,8 @@ final class DocumentedKeysTest {
     }
 
     /**
-     * Returns the expected start of a key's "default; range" cell in the manual. The allowed values of {@code :type}
-     * are not expected there, because docs/health-checks.md lists them.
+     * Returns the text with which a key's "default; range" cell in the manual must begin. The cell of {@code :type} may
+     * omit the allowed values, because docs/health-checks.md lists them.
      */
     private static String required(Row declared) {
         return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();

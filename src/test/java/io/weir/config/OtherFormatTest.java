@@ -64,7 +64,7 @@ class OtherFormatTest {
     }
 
     @Test
-    void the_color_codes_of_a_terminal_are_named_as_the_cause() {
+    void terminal_color_codes_in_the_file_cause_an_error_that_mentions_them() {
         assertThat(refused(";; saved\n\033[1;32m{:proxies []}\033[0m").getMessage())
                 .contains(":2: found a terminal's color code");
     }

@@ -37,8 +37,9 @@ class ShortFormsTest {
                 .isFalse();
     }
 
+    /** The file also has comments and CRLF line endings. */
     @Test
-    void a_prefix_file_may_have_comments_crlf_and_utf_16(@TempDir Path directory) throws IOException {
+    void a_prefix_file_may_be_written_in_utf_16(@TempDir Path directory) throws IOException {
         Path list = Files.writeString(
                 directory.resolve("list"),
                 "\uFEFF# ours\r\n10.0.0.0/8 # office\r\n\r\n  2001:db8::1\t\r\n",

@@ -58,7 +58,7 @@ class SizesTest {
     }
 
     @Test
-    void the_file_size_limit_does_not_apply_when_weir_reads_back_a_configuration_that_it_saved(@TempDir Path directory)
+    void a_configuration_that_weir_saved_itself_may_exceed_the_file_size_limit(@TempDir Path directory)
             throws IOException {
         Desired desired = inheriting("/".repeat(45_000));
         Path file = Files.writeString(directory.resolve("running.edn"), ConfigText.compact(desired));
@@ -67,7 +67,7 @@ class SizesTest {
     }
 
     @Test
-    void the_heap_estimate_counts_resolved_addresses_once_for_each_proxy_that_uses_the_host_name() {
+    void the_heap_estimate_for_a_host_name_includes_every_proxy_that_uses_it() {
         String proxy =
                 "{:name \"p%d\" :listen {:interfaces [\"eth0\"] :port %<d} :default-target {:host \"web\" :port 80}}";
         Desired desired = ConfigFile.parse("{:proxies " + many(100, proxy::formatted) + "}", "weir.edn");

@@ -50,7 +50,8 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void a_diff_names_the_sni_route_when_a_proxy_gains_or_loses_its_only_sni_route() {
+    void a_diff_names_an_added_or_removed_sni_route() {
+        // The route is the proxy's only SNI route.
         Desired with = file.desired();
         Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
         assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))

@@ -61,12 +61,12 @@ class StoredListTest {
     }
 
     /**
-     * The configuration embeds a copy of an access list, under a path that contains "." or "..". That copy must not
-     * give the configuration access to the real file.
+     * The shared configuration names an access list file outside the allowed directory, and also embeds a copy of that
+     * list. The path contains "." or "..". Despite the embedded copy, Weir must refuse the path and not read the file.
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})
-    void a_shared_configuration_cannot_read_a_file_in_another_directory_through_a_path_with_dots(
+    void dot_segments_in_a_path_do_not_let_a_shared_configuration_read_forbidden_files(
             String detour, @TempDir Path foreign) throws IOException {
         Files.writeString(foreign.resolve("list"), "203.0.113.7\n");
         String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", foreign + detour + "list");

@@ -103,7 +103,7 @@ class TargetFileTest {
                 .forEach(part -> assertThatThrownBy(() -> read(part), part).isInstanceOf(InvalidFileException.class));
     }
 
-    /** The file may be only partly written. For example, port 80 may be the start of the known port 8080. */
+    /** The file may be only partly written. If a target has used port 8080, a final "80" may be "8080" cut short. */
     @Test
     void a_last_line_without_a_newline_is_refused_if_its_port_looks_truncated() throws Exception {
         assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no newline");
@@ -168,9 +168,10 @@ class TargetFileTest {
                 .hasMessageContaining(expected);
     }
 
+    /** In these targets, "srv" and "file" are host names. They do not mean an SRV record or a target file. */
     @ParameterizedTest
     @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
-    void a_host_named_srv_or_file_is_not_mistaken_for_an_srv_record_or_a_target_file(String target) {
+    void a_host_and_port_is_not_mistaken_for_a_discovery_source(String target) {
         assertThat(TargetSource.parse(target)).isEmpty();
     }
 

@@ -90,8 +90,9 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
                 .endsWith("0\n");
     }
 
+    /** A restart reuses the veth pair. If the pair is deleted, Weir creates it again. */
     @Test
-    void the_veth_pair_for_queueing_fragments_is_kept_or_recreated_on_restart_and_removed_on_detach() throws Exception {
+    void the_veth_pair_that_queues_fragments_exists_until_the_data_path_is_detached() throws Exception {
         String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
         String made = inside(() -> {
             open(settings).close();
@@ -120,7 +121,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void route_localnet_is_enabled_only_while_the_data_path_is_attached_and_has_a_loopback_target() throws Exception {
+    void route_localnet_is_enabled_only_while_a_loopback_target_needs_it() throws Exception {
         inside(() -> {
             String localnet = "cat /proc/sys/net/ipv4/conf/front/route_localnet";
             try (KernelDataplane dataplane = open(settings)) {
@@ -137,13 +138,13 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void the_first_nat_listener_enables_forwarding_on_an_interface_that_an_earlier_process_attached() throws Exception {
+    void the_first_nat_listener_enables_ip_forwarding_even_after_a_restart() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
             }
-            // A process that serves only full NAT leaves forwarding off.
+            // Simulate that the first process served only full NAT, and therefore left IP forwarding off.
             namespaces.in("lb", "echo 0 >/proc/sys/net/ipv4/conf/front/forwarding");
             try (KernelDataplane next = open(settings)) {
                 assertThat(sysctls()).contains("ipv4/conf/front/forwarding 0");

@@ -73,7 +73,7 @@ class HalfOpenTargetsTest {
         assertSlowWalksAreFarApart();
     }
 
-    /** With direct server return (DSR), any stray packet can create such a flow. */
+    /** With direct server return (DSR), any stray packet can create a flow, even if the packet is not a SYN. */
     @Test
     void a_drain_does_not_wait_for_dsr_flows_that_began_without_a_syn() {
         var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
@@ -109,7 +109,7 @@ class HalfOpenTargetsTest {
                 maps.get(MapShape.FLOWS), new Counters(maps::get), Jiffies.FASTEST, jiffies, nanoseconds);
     }
 
-    /** Counts the half-open flows as if they had been idle for this time. */
+    /** Counts the half-open flows as if they had been idle for the given duration. */
     private long countAfterIdleTime(Duration idle) {
         long[] seen = {0};
         FlowTable.walkRecords(maps.get(MapShape.FLOWS), stored -> {

@@ -104,7 +104,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void counters_of_removed_targets_are_deleted_after_256_removals_or_when_an_index_is_reused() throws Exception {
+    void stale_counters_are_deleted_after_256_target_removals_or_when_an_index_is_reused() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);

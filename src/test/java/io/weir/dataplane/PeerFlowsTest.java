@@ -108,8 +108,9 @@ class PeerFlowsTest {
         }
     }
 
+    /** The flows are returned in the order of the keys. Replicas and unknown keys are skipped. */
     @Test
-    void looking_up_flows_by_key_returns_the_local_flows_in_order_and_skips_replicas_and_unknown_keys() {
+    void a_lookup_by_keys_returns_only_local_flows() {
         try (KernelDataplane dataplane = open(FLOWS)) {
             ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             shadows.put(
@@ -133,8 +134,9 @@ class PeerFlowsTest {
         }
     }
 
+    /** The offsets must survive a restart, a failover and a resize of the flow table. */
     @Test
-    void tcp_sequence_offsets_of_a_replicated_flow_survive_a_restart_a_failover_and_a_table_resize() {
+    void a_replicated_flow_keeps_its_tcp_sequence_offsets() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
         try (KernelDataplane first = open(100)) {
             ShadowTable shadows = first.shadows(() -> PROXIES);
@@ -213,7 +215,8 @@ class PeerFlowsTest {
             ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            assertThat(dataplane.flowsOn(2)).isPositive(); // every target counts as in use until the first table scan
+            // Every target counts as in use until a scan of the flow table shows which targets the replicas use.
+            assertThat(dataplane.flowsOn(2)).isPositive();
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
             assertThat(shadows.usedAmong(Set.of(target(0), target(1)))).containsExactly(target(0));
@@ -224,8 +227,9 @@ class PeerFlowsTest {
         }
     }
 
+    /** A node that starts without a cluster drops all replicated flows. */
     @Test
-    void replicated_flows_are_dropped_at_startup_if_their_peer_is_unknown_or_the_node_has_no_cluster() {
+    void replicated_flows_of_an_unknown_peer_are_dropped_at_startup() {
         try (KernelDataplane before = open(100);
                 BpfMap owners = BpfMap.open(pin(MapShape.SHADOW_OWNERS));
                 Arena arena = Arena.ofConfined()) {

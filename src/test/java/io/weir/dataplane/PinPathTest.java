@@ -63,7 +63,7 @@ class PinPathTest {
     }
 
     @Test
-    void mount_point_works_as_pin_path_and_survives_detach(@TempDir Path mount) throws Exception {
+    void a_mount_point_can_be_the_pin_path_and_stays_mounted_after_a_detach(@TempDir Path mount) throws Exception {
         Run.command("mount", "-t", "bpf", "bpf", mount.toString());
         try {
             Settings settings = Settings.DEFAULT.withPinPath(mount).withMaxConnections(1000);

@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests takeovers that change the connection limit. */
+/** Tests restarts in which the new process takes over the running data path with another connection limit. */
 @LabTest
 class TakeoverLimitTest extends TakeoverFixture {
 
@@ -87,8 +87,9 @@ class TakeoverLimitTest extends TakeoverFixture {
     }
 
     @Test
-    void the_old_connection_limit_stays_in_force_if_a_restart_crashes_before_it_replaces_the_bpf_programs()
+    void the_old_connection_limit_still_applies_after_a_crash_during_a_restart()
             throws Exception {
+        // The new process crashes before it has replaced the BPF programs.
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();

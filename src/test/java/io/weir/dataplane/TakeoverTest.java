@@ -46,7 +46,7 @@ class TakeoverTest extends TakeoverFixture {
 
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource("ABI, NATIVE")
-    void forwarding_continues_and_no_flow_is_lost_if_a_migration_crashes_after_any_step(Change change, XdpMode mode)
+    void no_flow_is_lost_if_an_upgrade_crashes_after_any_step(Change change, XdpMode mode)
             throws Exception {
         killAfterEachStep(change, mode);
     }
@@ -54,7 +54,7 @@ class TakeoverTest extends TakeoverFixture {
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource({"SIZE, TC", "SIZE, NATIVE", "ABI, TC"})
     @Tag("slow")
-    void a_migration_survives_a_crash_after_any_step_in_tc_and_native_xdp_mode(Change change, XdpMode mode)
+    void no_flow_is_lost_if_a_resize_or_an_upgrade_crashes_after_any_step(Change change, XdpMode mode)
             throws Exception {
         killAfterEachStep(change, mode);
     }
@@ -240,8 +240,9 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Returns settings for the next start of the data path, and ensures that this start must copy the flows to new BPF
-     * maps. For ABI, renames the map directory to look like another version's. For SIZE, changes the connection limit.
+     * Forces the next start of the data path to copy the flows to new BPF maps, and returns the settings for that
+     * start. {@code Change.ABI} renames the map directory, so that it seems to belong to another Weir version. {@code
+     * Change.SIZE} changes the connection limit.
      */
     private Settings prepare(Change change, int round) throws IOException {
         if (change == Change.ABI) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests attaching with clsact filters, which kernels without TCX need and which cannot be pinned. */
+/** Tests attaching the data path with clsact filters. Kernels without TCX need these filters, which have no pins. */
 @LabTest
 class TcFiltersTest {
 
@@ -52,7 +52,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void tc_filters_can_be_attached_replaced_and_detached_in_tc_and_native_xdp_mode() throws Exception {
+    void tc_filters_can_be_attached_replaced_and_detached_with_or_without_xdp() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             for (XdpMode mode : new XdpMode[] {XdpMode.TC, XdpMode.TC, XdpMode.NATIVE, XdpMode.TC}) {

@@ -37,8 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                // A wildcard listener erases the filter, so the restarted node has to rebuild it. A node is in the same
-                // situation after an upgrade from Weir's first release.
+                // Add a listener for any address to erase the VIP filter, so that the restarted node must rebuild it.
+                // A node must also rebuild the filter after an upgrade from Weir's first release.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(

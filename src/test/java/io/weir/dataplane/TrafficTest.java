@@ -86,7 +86,7 @@ class TrafficTest {
         "NATIVE, 2001:db8:1::1, 2001:db8:2::2",
         "GENERIC, 10.0.1.1, 10.0.2.2"
     })
-    void connections_appear_in_flows_counters_and_events_until_they_close_or_are_deleted(
+    void the_data_path_tracks_a_connection_until_it_is_closed_or_deleted(
             XdpMode mode, String vip, String target) throws Exception {
         lab.inside("lb", () -> TrafficLab.configure(dataplane, mode, vip, target));
         try (ServerSocket server = lab.listen(target)) {
@@ -97,7 +97,8 @@ class TrafficTest {
 
     private void assertFirstConnectionIsTrackedUntilItCloses(ServerSocket server, String vip, String target)
             throws Exception {
-        long deleted = dataplane.counters().expiry().flows(); // flows deleted by earlier tests still have records
+        // Flows that earlier tests deleted still occupy the flow table. Count them, to predict the table's usage.
+        long deleted = dataplane.counters().expiry().flows();
         try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {}, Optional.empty())) {
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {
                 conversation.exchange(42);

@@ -21,7 +21,7 @@ public final class ProxiesExample {
     private ProxiesExample() {}
 
     /**
-     * @param vip an address on which no proxy listens on port 8080
+     * @param vip the new proxy's address; its port 8080 must be free
      * @param one the first target
      * @param other the second target
      */

@@ -15,7 +15,10 @@ public interface Balancer extends AutoCloseable {
      */
     void awaitPeers(int alive);
 
-    /** Simulates a power failure by removing any kernel state that survives the deletion of the network namespace. */
+    /**
+     * Removes the kernel state that a power failure would erase, such as BPF pins. Deleting the network namespace does
+     * not remove this state.
+     */
     default void loseKernelState() {}
 
     /** The ids of the load balancer's processes. */

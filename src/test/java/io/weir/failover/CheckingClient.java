@@ -68,7 +68,8 @@ public final class CheckingClient implements AutoCloseable {
     }
 
     /**
-     * Observes the connections, sends a request over each idle connection, and returns the results.
+     * Lets the traffic run for the time {@code watch}. Then sends a request over each idle connection, and returns the
+     * results.
      *
      * @param timeout how long to wait for the answers; later answers count as missing
      */

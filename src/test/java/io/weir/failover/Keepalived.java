@@ -126,9 +126,7 @@ public final class Keepalived implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the PIDs of keepalived's processes. Children come first, because a parent would respawn a killed child.
-     */
+    /** Returns the PIDs of keepalived's processes, with the children before their parent. */
     public List<Long> processes() {
         return daemon.filter(BackgroundProcess::isAlive)
                 .map(BackgroundProcess::processes)

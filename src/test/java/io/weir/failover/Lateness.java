@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Records how late a process with the highest priority was scheduled, for each CPU. Thread-safe. */
+/** Records scheduling delays on each CPU, as measured by a process with the highest priority. Thread-safe. */
 final class Lateness {
 
     private final List<List<Late>> byProcessor = new ArrayList<>();

@@ -8,8 +8,8 @@ public final class Resent {
     private Resent() {}
 
     /**
-     * Returns the number of TCP segments that the client and the backend had to retransmit. Unnecessary retransmissions
-     * are not counted, if the receiver has reported them as duplicates (D-SACK, RFC 2883).
+     * Returns the number of TCP segments that the client and the backend had to retransmit. A retransmission is not
+     * counted if the receiver has reported it as a duplicate (D-SACK, RFC 2883).
      */
     public static long forNeed(Rack rack) {
         return Stream.of(Rack.CLIENT, Rack.BACKEND)

@@ -69,8 +69,10 @@ final class Survey {
     }
 
     /**
-     * Records the time at which the test injected the fault. Every connection that was established before that time is
-     * added to the measurement, even if it has broken since.
+     * Adds the connections that were established before the fault to the measurement. This includes connections that
+     * have already broken.
+     *
+     * @param at the time at which the test injected the fault
      */
     boolean struck(long at) {
         Map<Boolean, List<Talk>> before = attempts.stream()

@@ -17,8 +17,8 @@ final class Wire {
     static final String NAME = "drill.test";
 
     /**
-     * The length of a connection's first message, which is a TLS ClientHello. The test uses the ClientHello's "random"
-     * field to send the type and the number of the test connection.
+     * The length of a connection's first message, which is a TLS ClientHello. The message's "random" field carries test
+     * data: the connection's number, and whether the server should push messages.
      */
     static final int HELLO = 61 + NAME.length();
 

@@ -58,7 +58,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void when_a_flow_closes_its_fin_flags_reach_a_peer_that_also_forwards_the_flow() {
+    void the_fin_flags_of_a_closed_flow_reach_a_peer_that_also_forwards_it() {
         nodes.carry(owner, 1);
         owner.packet(0);
         peer.packet(0);
@@ -82,9 +82,9 @@ class CloseFlagsTest {
         assertThat(peer.tables.shadows).isEmpty();
     }
 
-    /** The probes find idle connections that were closed through the peer without this node noticing. */
+    /** A connection's FINs may have passed through the peer only. TCP probes find such closed connections. */
     @Test
-    void a_peer_restart_triggers_one_round_of_tcp_probes_after_the_flows_are_resent() {
+    void a_node_probes_its_connections_once_after_resending_them_to_a_restarted_peer() {
         nodes.carry(owner, 1);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);

@@ -56,7 +56,7 @@ class CrossFamilyFlowsTest {
     private final SideBySide nodes = new SideBySide();
 
     @Test
-    void in_a_version_7_replication_frame_the_nat_source_has_the_address_family_of_the_target() {
+    void a_replication_frame_encodes_the_nat_source_in_the_targets_address_family() {
         assertFrame(TO_V4, "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
         assertFrame(TO_V6, "07" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
     }
@@ -83,8 +83,9 @@ class CrossFamilyFlowsTest {
                 "06" + HEAD + V4_LISTENER + V4_TARGET + "0001" + "24" + V4_CLIENT + V4_SOURCE + "01");
     }
 
+    /** Cross-family flows need version 7. A frame with only other flows must not have that version. */
     @Test
-    void a_replication_frame_is_refused_if_its_version_does_not_match_the_kind_of_flows_in_it() {
+    void a_replication_frame_with_the_wrong_version_for_its_flows_is_refused() {
         byte[] crossing = FlowFrameWriter.write(frame(TO_V4));
         crossing[0] = 6;
         byte[] plain = FlowFrameWriter.write(frame(SAME_FAMILY));

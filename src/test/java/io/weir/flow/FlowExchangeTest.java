@@ -39,9 +39,12 @@ class FlowExchangeTest {
                 .hasSize(5_000);
     }
 
-    /** The reply to a probe may arrive at the new peer, which needs the flow to translate that reply. */
+    /**
+     * A node sends TCP probes to find out which idle connections have closed. The reply to a probe may arrive at the
+     * new peer. That peer can translate the reply only if it already has the flow.
+     */
     @Test
-    void tcp_probes_on_idle_connections_wait_until_a_new_peer_has_received_all_flows() {
+    void a_node_probes_idle_connections_only_after_a_new_peer_has_received_all_flows() {
         nodes.run(Duration.ofSeconds(1));
         nodes.carry(one, 100);
         long before = one.tables.probeRequests;
@@ -184,7 +187,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_requests_a_peers_flows_again_if_storing_them_failed_with_a_kernel_error() {
+    void a_node_requests_flows_again_after_a_kernel_error_prevented_it_from_storing_them() {
         nodes.run(Duration.ofSeconds(1));
         two.tables.fails = true;
         one.open(1);
@@ -210,8 +213,9 @@ class FlowExchangeTest {
         assertThat(nodes.status(one).unprotected()).isZero();
     }
 
+    /** The peer still gets all flows when it resumes. */
     @Test
-    void the_send_queue_for_a_stalled_peer_is_bounded_and_the_peer_gets_all_flows_when_it_resumes() {
+    void the_send_queue_for_a_stalled_peer_is_bounded() {
         nodes.run(Duration.ofSeconds(1));
         nodes.room = 0;
         for (int i = 0; i < 120_000; i++) {
@@ -232,7 +236,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_requests_missing_flows_again_when_its_full_table_has_space_again() {
+    void a_node_requests_the_missing_flows_when_its_table_is_no_longer_full() {
         two.tables.capacity = 160;
         nodes.carry(one, 200);
         assertThat(two.tables.shadows).hasSize(160);

@@ -191,8 +191,9 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            long sum = FlowFingerprint.of(bucket.get(i), SECRET)
-                    | 1; // makes the number of flows found even, so that the test can split them in half
+            // Set bit 0 in every fingerprint. Only an even number of fingerprints can then XOR to zero, so the test can
+            // split the result into two halves.
+            long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet of = new BitSet();
             of.set(i);
             while (sum != 0 && sums[Long.numberOfTrailingZeros(sum)] != 0) {

@@ -141,8 +141,9 @@ class FlowFrameTest {
                 .hasMessage("listener or target index is out of range");
     }
 
+    /** A SILENCE frame announces that replication is disabled. */
     @Test
-    void a_frame_announcing_that_replication_is_disabled_must_have_an_all_zero_header() {
+    void a_silence_frame_with_a_nonzero_header_is_refused() {
         byte[] bytes = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         bytes[2] = 1;
 

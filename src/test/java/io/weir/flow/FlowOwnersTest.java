@@ -55,7 +55,8 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_resynchronizes_after_a_malformed_frame_from_a_peer_that_has_replication_disabled() {
+    void a_node_gets_back_in_sync_after_a_malformed_frame() {
+        // The frame comes from node one, which has replication disabled.
         nodes.leave(one);
         nodes.startUnshared(one);
         nodes.run(Duration.ofSeconds(1));
@@ -128,7 +129,8 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_whose_flow_times_out_gets_a_replica_from_a_peer_that_still_forwards_the_flow() {
+    void a_flow_that_times_out_on_one_node_is_replicated_back_from_the_other() {
+        // Node two still forwards the flow when it times out on node one.
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);
@@ -228,7 +230,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void peers_divide_the_flows_of_a_node_30_seconds_after_it_leaves_the_cluster() {
+    void peers_wait_30_seconds_before_dividing_the_flows_of_a_departed_node() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 1_000);
         nodes.leave(one);
@@ -243,7 +245,8 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_restarted_node_takes_over_the_flows_that_its_peer_lost_in_a_reboot() {
+    void flows_survive_if_their_owner_reboots_while_its_peer_restarts() {
+        // The reboot empties the tables of node one. Node two keeps its replicas, and takes the flows over.
         nodes.carry(one, 100);
         nodes.kill(two);
         nodes.kill(one);

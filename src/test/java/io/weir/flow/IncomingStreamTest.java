@@ -142,7 +142,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_peer_that_keeps_restarting_replication_without_sending_flows_makes_no_progress() {
+    void stream_restarts_without_flows_do_not_count_as_sync_progress() {
         for (int attempt = 1; attempt < 20; attempt++) {
             receive(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
         }

@@ -51,7 +51,7 @@ class PortReuseTest {
     }
 
     @Test
-    void when_a_connection_that_reused_a_port_ends_the_stale_flow_for_that_port_is_replicated_again() {
+    void a_stale_flow_is_replicated_again_after_the_newer_connection_on_its_port_closes() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

@@ -228,8 +228,8 @@ final class Site {
     }
 
     /**
-     * Picks a target for a new connection. Some TCP connections are simulated as SNI-routed, so they have a TCP
-     * sequence offset. All SNI-routed connections get the same target, so that only the offset distinguishes them.
+     * Picks a target for a new connection. Some TCP connections simulate SNI routing. They all get the same target, but
+     * each gets a random TCP sequence offset. So only the offset shows whether a node has the right flow.
      */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP

@@ -77,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_sni_routed_flow_can_replace_an_older_nodes_flow_without_a_resync() {
+    void an_older_node_needs_no_resync_after_its_flow_is_replaced_by_an_sni_flow() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);
@@ -93,8 +93,9 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // The offset changed from 7 to 8 while events were muted, so node one has not noticed. A reconnect makes it
-        // rescan its flow table. Its checksum then differs from node two's, which triggers the repair.
+        // The node "one" has not noticed that the offset changed from 7 to 8, because its flow events are discarded. A
+        // reconnect makes it rescan its flow table. Its checksum then differs from the checksum of the node "two",
+        // which triggers the repair.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

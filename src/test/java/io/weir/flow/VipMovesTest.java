@@ -26,8 +26,9 @@ class VipMovesTest {
         nodes.run(MOMENT);
     }
 
+    /** Connection 1 was reset, so it is not taken over. */
     @Test
-    void a_new_vrrp_master_takes_over_connections_after_a_delay_and_skips_those_that_were_reset() {
+    void a_new_vrrp_master_takes_over_connections_after_a_delay() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
         master.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
         hasAddresses(backup, VIP);
@@ -47,9 +48,12 @@ class VipMovesTest {
         assertThat(backup.tables.count()).isZero();
     }
 
-    /** The replies to the probes reach the node that now has the VIP, which then takes over the connections. */
+    /**
+     * The old master sends one round of TCP probes. The replies reach the new master, which then takes over the
+     * connections.
+     */
     @Test
-    void a_node_that_loses_the_vip_sends_tcp_probes_once_on_its_idle_connections() {
+    void a_node_that_loses_the_vip_probes_its_idle_connections_once() {
         int before = master.tables.probeRequests;
         hasAddresses(master);
         nodes.run(VipMoves.DELAY.minus(MOMENT));
@@ -59,12 +63,15 @@ class VipMovesTest {
         assertThat(master.tables.probeRequests).isEqualTo(before + 1);
     }
 
+    /** The backup gets the VIP first. The address hook moves the traffic to the backup several seconds later. */
     @Test
-    void idle_connections_end_up_only_on_the_new_master_if_the_address_hook_moves_the_traffic_late() {
+    void idle_connections_reach_the_new_master_even_if_the_traffic_moves_late() {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // Replies to probes still reach the old master. Both nodes then keep flow 0, and flow 1 moves back.
+        // The traffic has not moved yet, so the replies to the probes reach the old master. The reply for flow 0
+        // arrives just after the takeover, so both nodes own flow 0. The reply for flow 1 arrives later, so the old
+        // master takes flow 1 back.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

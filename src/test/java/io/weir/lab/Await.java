@@ -43,7 +43,7 @@ public final class Await {
             if (waited > timeout.toNanos()) {
                 throw new AssertionError("timed out after " + timeout.toSeconds() + " s waiting until " + what.get());
             }
-            // Poll less often as time passes. Checking a condition often starts a process, which takes CPU time away
+            // Poll less often as time passes. Many conditions start a process for each poll. That takes CPU time away
             // from the work that the test is waiting for.
             LockSupport.parkNanos(Math.clamp(waited / 8, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));
         }

@@ -55,7 +55,7 @@ class BgpTest {
 
     @Test
     @Order(1)
-    void full_NAT_connections_survive_node_standby_and_failure_if_bgp_routes_the_NAT_addresses() throws Exception {
+    void connections_survive_the_loss_of_a_node_if_bgp_routes_their_NAT_source_addresses() throws Exception {
         RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
         pair = cluster;
         try (CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
@@ -122,7 +122,7 @@ class BgpTest {
 
     @Test
     @Order(2)
-    void bgp_routes_are_withdrawn_on_standby_or_target_failure_but_not_when_weir_is_killed() throws Exception {
+    void standby_and_target_failure_withdraw_bgp_routes_but_killing_weir_does_not() throws Exception {
         try (RoutedCluster cluster = pairInDirectReturn();
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(cluster.weir(ONE, "status"))
@@ -241,7 +241,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void connections_translated_to_a_nodes_own_address_survive_route_changes_but_not_its_death() throws Exception {
+    void a_dying_node_breaks_only_connections_that_use_its_own_address_for_NAT() throws Exception {
         try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = serverSockets(cluster)
@@ -260,7 +260,8 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // Node one's connections are lost. Their count, ofOne, may include a few health checks.
+                    // The connections from node one's address are lost. "ofOne" counts them, but may also include a few
+                    // health checks, so allow a small difference.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
@@ -270,7 +271,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void the_standby_command_hands_dsr_connections_to_a_peer_that_has_different_targets() throws Exception {
+    void dsr_connections_survive_a_standby_even_if_the_peer_has_different_targets() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);

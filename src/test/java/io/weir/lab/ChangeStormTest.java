@@ -50,8 +50,8 @@ class ChangeStormTest {
     private static final int FIRST_CLIENT_PORT = 10_000;
 
     /**
-     * The number of client ports. It is small on purpose, to force port reuse. A port then connects to a second
-     * listener while the data path still has the flow of its previous connection.
+     * The number of client ports. It is small on purpose, so that clients reuse ports. A client may then connect to
+     * listener B while the data path still has an old flow from the same client port to listener A.
      */
     private static final int CLIENT_PORTS = 2_000;
 

@@ -239,9 +239,9 @@ class ClusterLabTest {
     }
 
     /**
-     * Whether the nodes are in sync and hold two replicated connections in total. The sum is checked because a
-     * connection can change its owner: Weir sends keepalive probes on idle connections, and the node that receives the
-     * answer takes the connection over.
+     * Whether the nodes are in sync and hold two replicated connections in total. The count per node can vary, because
+     * a connection can change its owner. Weir sends keepalive probes on idle connections, and the node that receives
+     * the answer becomes the owner.
      */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
@@ -257,7 +257,7 @@ class ClusterLabTest {
     @Test
     @Order(4)
     @Tag("slow")
-    void a_node_discards_a_peers_replicated_flows_if_the_peer_restarts_with_connection_sync_off() throws Exception {
+    void replicated_flows_are_discarded_if_their_owner_restarts_with_connection_sync_off() throws Exception {
         String keeping = config(1).replace(":on-stop :detach", ":on-stop :keep");
         assertThat(new Weir(node(1), "lb-1").reload(keeping).status()).isZero();
         try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {

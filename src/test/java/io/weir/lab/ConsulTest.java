@@ -29,7 +29,10 @@ class ConsulTest {
     /** The SRV records of this many instances exceed 4,096 bytes, the largest common size of a UDP answer. */
     private static final int INSTANCES = 120;
 
-    /** Round robin cycles per measurement. One cycle could miss an instance that Weir should have removed. */
+    /**
+     * Round robin cycles per measurement. If Weir wrongly keeps a removed instance, its real cycle is longer than
+     * expected. A measurement of only one cycle could then end before it reaches that instance.
+     */
     private static final int CYCLES = 2;
 
     private static final String SERVER = "10.80.1.2";

@@ -125,14 +125,14 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void an_ipv4_target_in_the_vips_subnet_sees_the_ipv4_vip_as_the_source_of_all_connections() throws IOException {
+    void an_ipv4_target_on_the_vip_subnet_sees_all_connections_come_from_the_vip() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(seen(vip, TO_NEAR)).extracting(Seen::address).containsOnly(Office.VIP.v4());
         }
     }
 
     @Test
-    void a_listener_without_a_vip_needs_the_cross_family_option_to_translate_ipv6_to_ipv4() throws IOException {
+    void without_a_vip_ipv6_clients_reach_ipv4_targets_only_with_the_cross_family_option() throws IOException {
         assertThat(seen(Office.BALANCER.v6(), CROSSING))
                 .extracting(Seen::server)
                 .containsOnly("near");
@@ -227,7 +227,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_refused_syn_is_retried_at_another_target_before_the_client_retransmits_it() throws IOException {
+    void if_a_target_refuses_a_syn_weir_tries_another_target_without_a_client_retransmission() throws IOException {
         long timeouts = office.client.counter("TcpExtTCPSynRetrans");
         for (String vip : Office.VIP.both()) {
             long refusals = office.near.counter("TcpOutRsts");
@@ -256,7 +256,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_target_on_the_load_balancer_itself_can_use_an_interface_address_or_a_loopback_address() throws Exception {
+    void a_local_target_can_use_an_interface_address_or_a_loopback_address() throws Exception {
         for (String vip : Office.VIP.both()) {
             for (int port : List.of(TO_THIS_HOST, TO_LOOPBACK)) {
                 assertThat(seen(vip, port)).extracting(Seen::server).containsOnly("lb");

@@ -119,7 +119,7 @@ abstract class CrowdedDashboardCases {
 
     @Test
     @Tag("slow")
-    void screenshots_of_a_thousand_targets_with_full_graphs_are_saved() {
+    void screenshots_of_the_dashboard_are_saved_once_its_graphs_have_filled() {
         browser.hasten(SPEEDUP);
         browser.look(1440, 900, false);
         openPage();

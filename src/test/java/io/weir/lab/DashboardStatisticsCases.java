@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the dashboard's totals, peers and history, in the browser of {@link DashboardTest}. */
 abstract class DashboardStatisticsCases {
 
-    /** A configuration in which two pools of the proxy "web" and the proxy "api" share the target 10.0.0.1. */
+    /** A configuration that uses the target 10.0.0.1 three times: twice in the proxy "web" and once in "api". */
     private static final String SHARED = """
             {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                         :default-target ["10.0.0.1:80" "10.0.0.2:80"]
@@ -63,7 +63,10 @@ abstract class DashboardStatisticsCases {
         browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
     }
 
-    /** Fakes a target's counters. Each open connection adds 10 total connections, 2,000 bytes in and 1,000 out. */
+    /**
+     * Fakes a target's counters: {@code open} open connections, {@code 10 * open} connections in total, {@code 2000 *
+     * open} bytes in and {@code 1000 * open} bytes out.
+     */
     private void count(String proxy, String target, int open) {
         Snapshot.ProxyStatus status = rig.operations.status().proxy(proxy).orElseThrow();
         int index = status.allTargets()
@@ -101,7 +104,7 @@ abstract class DashboardStatisticsCases {
     }
 
     @Test
-    void the_first_screen_shows_the_peers_the_revision_and_the_source_of_a_discovered_target() {
+    void the_first_screen_shows_the_peers_and_the_revision_and_labels_discovered_targets() {
         Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.23", 80), 100, 0, Optional.empty());
         rig.engine.tell(new Event.Discovered(Map.of("srv:a.example", new Listing(List.of(member), Set.of()))));
         rig.operations.replace(ConfigFile.parse(SHARED.replace("\"10.0.0.2:80\"", "{:srv \"a.example\"}"), "web.edn"));
@@ -117,8 +120,9 @@ abstract class DashboardStatisticsCases {
         assertThat(browser.complaints()).isEmpty();
     }
 
+    /** Also checks that the graph's history is cleared when the node restarts. */
     @Test
-    void a_graph_shows_no_rate_across_a_gap_or_a_counter_reset_and_is_cleared_when_the_node_restarts() {
+    void a_graph_shows_no_rate_after_missing_samples_or_a_counter_reset() {
         openPage();
         // The script records all its samples synchronously, so the page's polling cannot add samples in between.
         JsonNode result = browser.run("""

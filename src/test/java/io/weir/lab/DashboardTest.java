@@ -118,7 +118,7 @@ class DashboardTest {
     }
 
     @Test
-    void problems_and_weights_are_shown_with_their_reasons() {
+    void the_dashboard_explains_each_problem_and_each_changed_weight() {
         page.open();
         assertThat(browser.text("#problems"))
                 .contains("1 warning, nothing is down", "app.example does not resolve", "timeout");
@@ -232,7 +232,8 @@ class DashboardTest {
     }
 
     @Test
-    void the_api_key_is_kept_only_in_session_storage_and_a_read_only_key_hides_the_buttons() throws Exception {
+    void the_api_key_is_kept_only_in_session_storage() throws Exception {
+        // Also checks that a read-only key hides the buttons.
         page.restart(new Rig(withKeys()));
         browser.go(page.rig().admin.url() + "/");
         browser.await("it asks for a key", "document.querySelector('#sign-in').checkVisibility()");

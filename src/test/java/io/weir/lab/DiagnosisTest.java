@@ -109,7 +109,7 @@ class DiagnosisTest extends TraceCases {
 
     @Test
     @Order(8)
-    void each_kind_of_failure_is_counted_once_and_is_listed_and_logged() throws IOException {
+    void each_kind_of_connection_failure_appears_in_the_counters_the_list_and_the_log() throws IOException {
         site.serverHost(2).run("ip route add unreachable 192.0.2.12");
         site.client()
                 .run(
@@ -199,10 +199,13 @@ class DiagnosisTest extends TraceCases {
         }
     }
 
-    /** Two listeners share a target. With the same client port, their replies would be indistinguishable. */
+    /**
+     * Two listeners share a target. If a client connected to both from the same port, the target's replies on the two
+     * connections would be indistinguishable.
+     */
     @Test
     @Order(4)
-    void the_explain_command_detects_that_a_client_port_is_already_in_use_towards_the_target() throws IOException {
+    void explain_detects_that_the_client_port_already_has_a_connection_to_the_target() throws IOException {
         for (int port = 26_000; port < 26_008; port++) {
             site.lab().closes(from(port, 91)).ask();
 
@@ -345,7 +348,7 @@ class DiagnosisTest extends TraceCases {
 
     @Test
     @Order(11)
-    void unanswered_connections_with_sni_routes_or_a_proxy_header_are_a_problem_until_one_succeeds()
+    void silent_sni_and_proxy_protocol_targets_raise_an_alarm_until_a_connection_succeeds()
             throws IOException {
         Host server = site.serverHost(1);
         Tenant.start(server, "web1", 101);

@@ -96,7 +96,7 @@ abstract class DirectReturnCases {
     @BeforeParameterizedClassInvocation
     void switchTo(XdpMode next) {
         office.switchTo(next, SETTINGS);
-        if (next != XdpMode.NATIVE) { // NATIVE is tested first, before the node has been started
+        if (next != XdpMode.NATIVE) { // NATIVE runs first, when there is no node to query yet
             assertThat(health()).isEmpty();
         }
         office.client.usePorts(25_000 + 10_000 * next.ordinal(), 10_000);

@@ -46,8 +46,8 @@ abstract class DirectReturnChoiceCases {
     void prepareServers() {
         office.switchTo(XdpMode.NATIVE, API);
         office.client.usePorts(10_000, 10_000);
-        // All tests use the same Weir process, which keeps state such as connection counts per server address. Extra
-        // addresses let each test use its own, so that the tests do not affect each other.
+        // All tests share one Weir process, which keeps state such as connection counts for each server address. Give
+        // each server a second address, so that each test can use different addresses and does not affect the others.
         office.near.address("eth0", "192.0.2.22/24");
         office.neighbour.address("eth0", "192.0.2.12/24");
         for (Host server : List.of(office.near, office.neighbour)) {
@@ -79,8 +79,9 @@ abstract class DirectReturnChoiceCases {
         Await.until("datagrams are limited", () -> office.weir.verdict("source_limited") > 0);
     }
 
+    /** Both the least-connections algorithm and drains depend on the counts. */
     @Test
-    void draining_and_the_least_connections_algorithm_see_open_connections_in_direct_return() throws IOException {
+    void open_connections_are_counted_in_direct_server_return() throws IOException {
         configure("192.0.2.21", "192.0.2.11", ":load-balancing {:algorithm :least-connections }");
         List<Conversation> held = open(office.far, IN_RANGE, 20);
         assertThat(servers(open(office.client, IN_RANGE, 15))).containsOnly("near");

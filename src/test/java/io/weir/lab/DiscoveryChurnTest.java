@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
  * targets are replaced with new addresses. The property {@code weir.churnSeconds} sets the duration (default: 300).
  *
  * <p>Weir keeps a removed target's index and metrics for a minute, so heap usage and the number of metrics grow at
- * first. The test compares two samples taken after that growth. A run too short for that checks only the number of
- * targets.
+ * first. The test therefore compares two samples that are taken after a warm-up. If the run is too short to take both
+ * samples, the test skips this comparison, but still checks the number of targets.
  */
 @LabTest
 @Tag("slow")
@@ -121,7 +121,10 @@ class DiscoveryChurnTest {
         }
     }
 
-    /** Opens about 100 connections a second, and checks that the {@code lasting} ones outlive their targets. */
+    /**
+     * Opens about 100 new connections a second. Also keeps using the long-lived connections in {@code lasting}, which
+     * must still work after their targets are removed.
+     */
     private void connect(ControlSite control, List<Conversation> lasting) {
         for (int turn = 0; isRunning.get(); turn++) {
             try (Conversation conversation = control.open()) {

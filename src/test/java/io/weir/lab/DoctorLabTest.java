@@ -50,8 +50,8 @@ class DoctorLabTest {
                             .findValuesAsText("status")
                             .contains("unhealthy"));
 
-            // A seed is a peer that a node contacts to join the cluster. This seed is the running node itself, which
-            // stands in for a peer.
+            // "weir doctor" contacts the seeds, which are the peers through which a node joins the cluster. This test
+            // has only one node, so use that node's own address as the seed.
             String seeds = "\"10.0.0.251:7946\"";
             String file = lab.write("asked.edn", configuration(lab, weir, "10.0.0.80", seeds))
                     .toString();

@@ -61,7 +61,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_backend_that_silently_drops_only_the_source_address_is_reported() {
+    void doctor_reports_a_problem_if_a_backend_drops_packets_from_the_source_address() {
         run(proxy("web", ":port 80", SOURCE), "");
         assertThat(findings()).containsExactly(Finding.good("the backend 10.0.0.1:80 of web accepts connections"));
         web.run("nft add rule inet f in ip saddr " + SOURCE + " drop");
@@ -79,14 +79,14 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void the_source_address_of_every_proxy_that_shares_a_backend_is_tested() {
+    void if_two_proxies_share_a_backend_both_source_addresses_are_tested() {
         reject("ip saddr " + SOURCE);
         run(proxy("first", ":port 81", "10.0.0.80") + proxy("second", ":port 82", SOURCE), "");
         assertThat(alarms()).singleElement().asString().contains("10.0.0.1:80 of second", BLOCKED);
     }
 
     @Test
-    void the_port_of_the_clients_is_tested_instead_of_the_port_of_the_health_check() {
+    void a_backend_is_tested_on_its_service_port_not_its_health_check_port() {
         String proxy = """
                 {:name "web" :mode :full-nat :source-addresses ["%s"] :listen {:address "10.0.0.80" :ports %s}
                  :default-target {:ip "10.0.0.1"} :health-check {:port 8080}}
@@ -104,13 +104,13 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_port_range_on_the_source_address_causes_no_false_alarm() {
+    void no_false_alarm_is_raised_if_the_source_address_listens_on_many_ports() {
         run(proxy("web", ":port \"30000-65535\"", "10.0.0.80"), "");
         assertThat(alarms()).isEmpty();
     }
 
     @Test
-    void a_source_address_with_a_port_range_is_tested_from_a_port_outside_the_range() {
+    void doctor_connects_from_a_port_that_no_listener_on_the_source_address_uses() {
         reject("ip saddr 10.0.0.80");
         run(proxy("web", ":port \"32768-46000\"", "10.0.0.80"), "");
         assertThat(alarms()).singleElement().asString().contains("not from the source address 10.0.0.80");
@@ -134,7 +134,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_source_address_is_tested_only_after_the_address_hook_has_moved_it() {
+    void a_source_address_is_not_tested_until_the_address_hook_has_succeeded() {
         reject("ip saddr " + SOURCE);
         lab.write("hook", "touch $0.called; test -e $0.moved");
         run(
@@ -148,10 +148,11 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_source_address_is_not_tested_if_the_file_of_routed_addresses_is_missing_damaged_or_newer()
+    void a_source_address_is_not_tested_without_a_valid_file_of_routed_addresses()
             throws IOException {
         reject("ip saddr " + SOURCE);
-        // Only the doctor's configuration has a hook, so that the node does not rewrite the file.
+        // A node with an :address-hook would overwrite the file of routed addresses, which this test writes itself.
+        // So the node runs without a hook, and only the doctor's copy of the configuration has one.
         String proxy = proxy("web", ":port 80", SOURCE);
         run(proxy, "");
         desired = ConfigFile.parse(

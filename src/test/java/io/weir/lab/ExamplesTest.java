@@ -146,9 +146,10 @@ class ExamplesTest {
         Await.until("both servers have answered", () -> answers(20).containsAll(List.of("web1", "web2")));
     }
 
+    /** The example changes proxies, routes, weights and interfaces. */
     @Test
     @Order(1)
-    void proxies_routes_weights_and_interfaces_change_at_run_time() throws Exception {
+    void the_configuration_can_be_changed_at_run_time() throws Exception {
         try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String server = established.ask();
             ProxiesExample.change(lb, "front", IpAddress.parse("192.0.2.81"), first(), site.serverV4(2));
@@ -158,9 +159,10 @@ class ExamplesTest {
         assertThat(answers(1)).hasSize(1);
     }
 
+    /** The numbers disappear when their proxy is removed. */
     @Test
     @Order(3)
-    void client_hello_counts_appear_in_metrics_and_status_until_their_proxy_is_removed() throws Exception {
+    void metrics_and_status_show_the_number_of_client_hellos() throws Exception {
         Listen listen =
                 new Listen(List.of("front"), 443, Optional.of(IpAddress.parse(Site.VIP_V4)), Set.of(Protocol.TCP));
         Group group = new Group(List.of(Target.of(first())));
@@ -191,7 +193,7 @@ class ExamplesTest {
 
     @Test
     @Order(6)
-    void adding_and_removing_a_route_for_a_client_subnet_does_not_move_an_established_connection() throws Exception {
+    void an_established_connection_keeps_its_server_when_source_routes_change() throws Exception {
         SourceRoute.Source clients = new SourceRoute.Source.Prefix(Cidr.parse("192.0.2.0/24"));
         try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String own = established.ask();
@@ -234,7 +236,7 @@ class ExamplesTest {
      */
     @Test
     @Order(4)
-    void the_health_example_checks_a_target_overrides_its_health_and_observes_its_failure() {
+    void the_health_example_reports_that_a_stopped_server_is_unhealthy() {
         Host host = site.serverHost(1);
         Endpoint target = Endpoint.of("127.0.0.1", 8081);
         Path file = site.lab().write("health.edn", """

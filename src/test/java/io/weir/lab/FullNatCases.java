@@ -17,7 +17,10 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FullNatCases {
 
-    /** Every test on the shared node must include these settings, because a reload cannot turn them off. */
+    /**
+     * Several test classes reconfigure the same running node. Each of their configurations must include these settings,
+     * because a reload cannot turn off the metrics or the admin API.
+     */
     static final String API_AND_METRICS = ":metrics {:enabled true} :admin-api {:enabled true}";
 
     private static final String FULL = ":mode :full-nat ";
@@ -87,8 +90,9 @@ abstract class FullNatCases {
         assertSeen(office.client, BY_SPARE, "far", Office.SPARE);
     }
 
+    /** In contrast, a server that runs directly on the load balancer's host sees the client's address. */
     @Test
-    void a_container_sees_its_gateway_as_the_source_but_a_server_on_this_host_sees_the_client() throws IOException {
+    void a_container_sees_its_gateway_as_the_source_address() throws IOException {
         assertSeen(office.client, TO_CONTAINER, "container", Office.CONTAINERS_GATEWAY);
         assertSeen(office.client, TO_THIS_HOST, "lb", Office.CLIENT);
     }

@@ -53,7 +53,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void port_ranges_source_routes_drains_and_rate_limits_work_in_full_nat() throws IOException {
+    void full_nat_supports_port_ranges_and_source_routes_and_draining_and_rate_limits() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
             office.run("""
@@ -232,7 +232,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void source_port_exhaustion_is_reported_and_fixed_by_adding_an_address() throws IOException {
+    void a_shortage_of_source_ports_is_logged_and_adding_an_address_fixes_it() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.balancer.run("sysctl -qw net.ipv4.ip_local_port_range='1024 49151'");

@@ -29,8 +29,9 @@ abstract class HealthCases {
                 + "}";
     }
 
+    /** When the server is back, it regains its weight in steps. */
     @Test
-    void a_killed_server_gets_no_connections_after_failed_checks_and_regains_its_weight_in_steps() {
+    void a_killed_server_gets_no_connections_once_its_health_checks_fail() {
         // The test must see every step, so a step must last longer than a stall of a busy machine.
         ControlSite control =
                 shared.withNewService(2, "", settings("").replace(":recovery-step-sec 1", ":recovery-step-sec 3"));
@@ -65,8 +66,9 @@ abstract class HealthCases {
                 (last[0] - killed) / 1_000_000, INTERVAL_MS * THRESHOLD + TIMEOUT_MS + 50, steps);
     }
 
+    /** A drained target still gets none. */
     @Test
-    void if_all_targets_are_unhealthy_every_undrained_target_gets_connections() {
+    void unhealthy_targets_get_connections_if_no_target_is_healthy() {
         ControlSite control = shared.withNewService(2, "", settings(""));
         Console console = control.console();
         awaitFirstChecks(console);
@@ -112,8 +114,9 @@ abstract class HealthCases {
         Proof.say("an nginx was left alone for HTTP 500, while it hung, and when it was killed");
     }
 
+    /** The problem is cleared once a connection succeeds. */
     @Test
-    void a_healthy_server_without_a_route_to_the_clients_is_a_problem_until_a_connection_succeeds() {
+    void a_problem_is_reported_if_a_healthy_server_has_no_route_to_the_clients() {
         ControlSite control = shared.withNewService(1, ":health-check {}", ":syn-timeout-sec 1");
         Console console = control.console();
         BooleanSupplier isReported = () ->

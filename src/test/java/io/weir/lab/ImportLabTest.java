@@ -139,8 +139,8 @@ class ImportLabTest {
     }
 
     /**
-     * Starts a server whose replies are routed through the balancer. The server also holds the VIP for direct server
-     * return. Replies with that VIP as their source bypass the balancer.
+     * Starts a server for both NAT and direct server return. For NAT, its route to the clients leads through the
+     * balancer. For direct server return, it holds the VIP, and routes replies from the VIP around the balancer.
      */
     private static List<MockServer> serve(Host host, String name, String address) {
         host.run("""

@@ -75,7 +75,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(2)
-    void the_vrrp_role_is_inferred_while_the_notify_FIFO_of_keepalived_is_unreadable() {
+    void the_node_knows_its_vrrp_role_even_if_it_cannot_read_the_keepalived_FIFO() {
         node.await(line -> line.contains("outage role_unknown: ") && line.contains("chown"));
         assertThat(get("8081/api/v1/status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
         lb.run("chown " + USER + " " + run.resolve("vrrp"));
@@ -96,9 +96,10 @@ class KeepalivedLabTest {
         assertServes();
     }
 
+    /** The problems are: the VIP is missing, IP forwarding is off, and a reload has failed. */
     @Test
     @Order(4)
-    void the_node_reports_a_missing_VIP_and_disabled_ip_forwarding_and_a_failed_reload() throws IOException {
+    void the_node_reports_several_simultaneous_problems() throws IOException {
         Await.until(
                 "it has seen the VIP as the master",
                 () -> get("8081/api/v1/status")
@@ -143,8 +144,9 @@ class KeepalivedLabTest {
     }
 
     /**
-     * Checks that the VIP serves both a remote target and a target on this host. The UDP datagram exceeds the route's
-     * MTU, so the data path must pass it to the kernel, which fragments and forwards it.
+     * Checks that a client can reach two targets through the VIP: one on another host, and one on this host. The UDP
+     * datagram is larger than the route's MTU. So the data path must pass it to the kernel, which fragments and
+     * forwards it.
      */
     private static void assertServes() throws IOException {
         lb.run("ip route replace 10.80.1.2/32 dev back1 mtu 1300");

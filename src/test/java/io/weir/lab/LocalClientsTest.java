@@ -209,7 +209,7 @@ class LocalClientsTest {
 
     @Test
     @Order(11)
-    void the_explain_command_warns_that_a_local_client_bypasses_weir_if_its_destination_is_another_host() {
+    void explain_warns_that_connections_from_this_host_to_other_hosts_bypass_weir() {
         Function<String, String> steps =
                 destination -> office.api("'explain?client=%s&vip=%s:80'".formatted(Office.BALANCER.v4(), destination))
                         .path("steps")
@@ -219,10 +219,13 @@ class LocalClientsTest {
         assertThat(steps.apply(Office.BALANCER.v4())).contains("by lo").doesNotContain(warning);
     }
 
-    /** The interface lo has 10.78.0.1/24. The proxy has no :local-clients, so it must leave 10.78.0.2 alone. */
+    /**
+     * With 10.78.0.1/24 on lo, Linux treats the whole subnet as local, including 10.78.0.2. The proxy does not set
+     * :local-clients, so Weir must not intercept connections to 10.78.0.2.
+     */
     @Test
     @Order(12)
-    void a_wildcard_listener_on_lo_does_not_capture_the_whole_subnet_of_a_loopback_address() throws IOException {
+    void a_wildcard_listener_ignores_other_addresses_in_the_subnet_of_lo() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
@@ -255,8 +258,8 @@ class LocalClientsTest {
     /** The client sends on lo, which has a very large MTU. Its datagrams are too large for the link to the server. */
     @Test
     @Order(2)
-    void large_datagrams_of_a_local_client_are_fragmented_by_weir_in_ipv4_and_by_the_client_in_ipv6()
-            throws IOException {
+    void large_datagrams_of_a_local_client_reach_the_server_in_fragments() throws IOException {
+        // Weir fragments IPv4 datagrams. For IPv6, the client gets an ICMP error and then fragments them itself.
         for (At address : List.of(LOOPBACK, Office.BALANCER)) {
             try (Datagrams ipv4 = Datagrams.open(office.balancer, address.v4(), 80);
                     Datagrams ipv6 = Datagrams.open(office.balancer, address.v6(), 80)) {
@@ -270,7 +273,7 @@ class LocalClientsTest {
 
     @Test
     @Order(3)
-    void nat_without_hairpin_serves_local_clients_only_on_non_loopback_addresses() throws IOException {
+    void nat_without_hairpin_serves_local_clients_on_host_addresses_but_not_on_loopback() throws IOException {
         assertServed(Office.BALANCER, 90, "far");
         for (String ip : LOOPBACK.both()) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);
@@ -279,17 +282,21 @@ class LocalClientsTest {
 
     @Test
     @Order(1)
-    void a_listener_ignores_loopback_clients_if_it_has_a_vip_or_lacks_the_local_clients_option() {
+    void only_wildcard_listeners_with_the_local_clients_option_serve_loopback_clients() {
+        // The listener on port 85 lacks :local-clients. The listener on port 87 has a VIP.
         for (int port : List.of(85, 87)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v4(), port))
                     .isInstanceOf(ConnectException.class);
         }
     }
 
-    /** A client of localhost tries ::1 first. A prompt refusal lets the client fall back to 127.0.0.1. */
+    /**
+     * A client that connects to "localhost" tries ::1 first. If it is refused at once, it can fall back to 127.0.0.1.
+     */
     @Test
     @Order(4)
-    void a_loopback_client_is_refused_at_once_if_it_is_denied_or_no_target_has_its_address_family() {
+    void a_loopback_client_that_cannot_be_served_is_refused_at_once() {
+        // Port 86 has no IPv6 target. Port 89 allows only the client 127.0.0.1.
         for (int port : List.of(86, 89)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v6(), port))
                     .isInstanceOf(ConnectException.class);

@@ -207,9 +207,11 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Returns the server's replies for a health check that consists of send and expect steps. Steps that expect no
-     * reply are skipped. The checker does not pause after such a step, so the server may read that step's data together
-     * with the data of the next step.
+     * Returns the server's replies for a health check that consists of send and expect steps. There is one reply for
+     * each step that expects one.
+     *
+     * <p>The server does not wait separately for a step that only sends. The checker sends the next step at once, so
+     * the data of both steps may arrive in one read.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()

@@ -156,8 +156,8 @@ abstract class NatCases {
     })
     void a_listener_without_a_vip_serves_all_addresses_except_the_vips_of_other_listeners(
             String address, int port, String server) {
-        // Each case has its own client ports, because Weir refuses two UDP flows from one client port that reach the
-        // same target through different listener addresses.
+        // Give each case its own client ports. Otherwise one client port could reach the same target through two
+        // listener addresses, and Weir would refuse the second UDP flow.
         site.client().usePorts(nextClientPort, PORTS_PER_CASE);
         nextClientPort += PORTS_PER_CASE;
         try {

@@ -142,7 +142,7 @@ final class Operator {
         for (ProxyStatus status : balancer.status().proxies()) {
             proxies.put(status.proxy().listen().port() - firstPort, status.proxy());
         }
-        // Change each port only once, because a reload would apply only the last of several changes.
+        // Pick distinct ports. If a port were changed twice, the reload would apply only the second change.
         for (int port : random.ints(1 + random.nextInt(MOST_CHANGED), 0, services.length)
                 .distinct()
                 .toArray()) {

@@ -37,7 +37,8 @@ class PairStateTest {
 
     /**
      * A placeholder target that no test connects to. Its port must differ from those of the real servers. The data path
-     * inspects replies only from target ports, so a shared port could hide a failure to register a real server.
+     * inspects replies only if they come from the port of a registered target. If the placeholder registered a real
+     * server's port, a test could pass even though that server was never registered.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 
@@ -88,7 +89,7 @@ class PairStateTest {
 
     @Test
     @Order(2)
-    void after_failover_closed_connections_are_not_counted_even_if_close_events_were_lost() throws IOException {
+    void closed_connections_are_not_counted_after_a_failover_despite_lost_close_events() throws IOException {
         LimitedService service = LimitedService.start("closing", 32, "192.0.2.82");
         Conversation kept = service.connect();
         List<Conversation> unreported = List.of(service.connect(), service.connect());
@@ -131,11 +132,12 @@ class PairStateTest {
 
     @Test
     @Order(4)
-    void connections_to_a_removed_target_survive_failover_to_a_node_rebooted_after_the_removal() throws IOException {
+    void connections_to_a_removed_target_survive_a_failover_to_a_rebooted_node() throws IOException {
         LimitedService service = LimitedService.discovered("removed", 34, "192.0.2.84", 7002, true);
         List<Conversation> open = List.of(service.connect(), service.connect());
         List.of(first, second).forEach(node -> listTarget(node, service, ABSENT));
 
+        // Simulate a reboot of the second node, now that the target has been removed.
         secondNode.stop();
         Weir weir = new Weir(second, "lb2");
         weir.detach();
@@ -152,7 +154,7 @@ class PairStateTest {
      */
     @Test
     @Order(5)
-    void both_nodes_report_that_their_discovered_targets_differ_until_they_agree() throws IOException {
+    void both_nodes_report_a_mismatch_while_their_discovered_targets_differ() throws IOException {
         Path file = lab.write("differing.txt", ABSENT + "\n");
         String proxy = """
                 {:name "differing" :mode :full-nat :listen {:interfaces ["eth0"] :port 8003}
@@ -201,7 +203,7 @@ class PairStateTest {
     /** The client simulates a failover by switching to the second node's address. */
     @Test
     @Order(6)
-    void both_nodes_agree_on_persistence_entries_and_on_whether_the_backup_target_is_active() throws IOException {
+    void both_nodes_share_session_persistence_and_the_choice_of_a_backup_target() throws IOException {
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(
                 server -> List.of(STORED, DATABASE).forEach(port -> Backend.start(server, server.role(), port)));

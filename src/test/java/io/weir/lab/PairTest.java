@@ -65,8 +65,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending traffic until node one has handed all its flows over to node two. A flow is handed over when
-            // its latest packet on node two is at least two seconds newer than its latest packet on node one.
+            // Keep sending traffic until the first node has handed all its flows over to the second node. It hands a
+            // flow over once the second node has seen a packet at least two seconds later than the first node did.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();
@@ -143,7 +143,7 @@ class PairTest {
 
     @Test
     @Order(5)
-    void detaching_the_vrrp_master_moves_the_VIPs_to_the_peer_only_with_the_force_option() {
+    void the_vrrp_master_detaches_and_releases_its_VIPs_only_if_forced() {
         drill.startVrrp();
         WeirBalancer weir = weir(Place.ONE);
         weir.end();

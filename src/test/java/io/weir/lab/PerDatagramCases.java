@@ -128,13 +128,14 @@ abstract class PerDatagramCases {
             assertThat(servers(client, vip, way.port(), 40, 20))
                     .filteredOn("one"::equals)
                     .hasSize(20);
-            // All fragments of a datagram must reach one server, so Weir hashes the IP ID instead of using round robin.
+            // Datagrams of 4000 bytes are fragmented, and all fragments of a datagram must reach the same server. So
+            // Weir does not use round robin for them. It hashes the ID in the IP header, which the fragments share.
             assertThat(servers(client, vip, way.port(), 40, 4000)).containsOnly("one", "two");
         }
     }
 
     @Test
-    void the_default_algorithm_also_spreads_the_datagrams_of_one_socket_over_the_servers() throws IOException {
+    void the_default_algorithm_spreads_the_datagrams_of_one_socket_over_the_servers() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(servers(office.client, vip, SCATTERED, 60, 20)).containsOnly("one", "two");
         }
@@ -166,7 +167,8 @@ abstract class PerDatagramCases {
         String listener = Site.VIP_V4 + ":" + SCATTERED;
         try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
             String client = Office.CLIENT.v4() + ":" + udp.socket().getLocalPort();
-            udp.exchange(20); // opens the flow first, because tracing must also cover flows on the XDP fast path
+            // Open the flow before the trace starts. The trace must also show flows that already use the XDP fast path.
+            udp.exchange(20);
             Program trace = office.weir.trace("--client", Office.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
             List<String> targets = new ArrayList<>();
             while (targets.size() < datagrams) {

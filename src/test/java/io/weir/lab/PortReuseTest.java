@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Test;
  * Tests short connections to one target from one NAT source address. The server closes first, so every source port is
  * reused while the server still has it in TIME-WAIT.
  *
- * <p>Successive connections on a port can have unrelated TCP timestamps. Linux uses a different timestamp clock for
- * each client address, and one client host sends no timestamps.
+ * <p>The server may see unrelated TCP timestamps when a port is reused, because the connections come from different
+ * clients. Linux uses a different timestamp clock for each client address. Also, one client host sends no timestamps at
+ * all.
  */
 @LabTest
 class PortReuseTest {

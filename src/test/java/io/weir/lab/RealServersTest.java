@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests with Debian's real servers and clients: health checks, a database failover, and IPv4/IPv6 translation. */
+/** Tests health checks, a database failover and IPv4/IPv6 translation, using real servers and clients from Debian. */
 @LabTest
 @Tag("slow")
 class RealServersTest {

@@ -46,8 +46,8 @@ abstract class RebalanceCases {
     }
 
     /**
-     * Creates a server host that supports all modes. For NAT, it routes replies to the client "far" through the
-     * balancer. For direct return, it has the VIP on lo.
+     * Creates a server host that supports all forwarding modes. For NAT, its route to the client {@code office.far}
+     * goes through the balancer. For direct server return, it has the VIP on its loopback interface.
      */
     private Host server(int number) {
         Host host = office.lab.host("pool" + number);
@@ -61,9 +61,9 @@ abstract class RebalanceCases {
     }
 
     /**
-     * The test tolerates 5 %, because a client that was reset may reconnect to an old server. That is rare: during a
-     * rebalance, the old servers have only 2 of the 4,099 slots in the lookup table. The probability that more than 5 %
-     * of the reset clients return to them is below 1e-10.
+     * Each server's final number of connections may be off by 5 %, because a client that was reset may reconnect to one
+     * of the two old servers. That is rare: during a rebalance, the old servers have only 2 of the 4,099 slots in the
+     * lookup table. The probability that more than 5 % of the reset clients return to an old server is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

@@ -93,8 +93,8 @@ abstract class RefusingKernelCases {
      */
     private static Program startWithInvalidPrograms(Host host, String... arguments) {
         List<String> words = new ArrayList<>(BuiltProgram.words(arguments));
-        // Java rejects Weir's class data sharing archive if the boot class path has changed. Without this option, Java
-        // uses the JDK's default archive, which still speeds up the start.
+        // Remove the option for Weir's class data sharing archive, because Java rejects that archive when the boot
+        // class path changes. Java then uses the JDK's default archive, which still speeds up the start.
         words.removeIf(word -> word.startsWith("-XX:SharedArchiveFile="));
         words.add(1, "-Xbootclasspath/a:" + host.lab().file("refused"));
         return host.start(words.toArray(String[]::new));

@@ -58,7 +58,7 @@ abstract class ReloadCases {
         nginxServers.forEach(Program::close);
     }
 
-    /** Returns a configuration with these weights. The weights apply to both the test servers and nginx. */
+    /** Returns a configuration whose proxies all use these target weights. The proxy "files" forwards to nginx. */
     private String config(int... weights) {
         Desired names = site.desired(Settings.DEFAULT, weights);
         List<Proxy> proxies = new ArrayList<>(names.proxies());

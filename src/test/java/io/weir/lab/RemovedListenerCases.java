@@ -24,7 +24,7 @@ abstract class RemovedListenerCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
-    void weir_stays_attached_to_an_interface_without_listeners_until_the_last_connection_ends(String change)
+    void an_interface_without_listeners_stays_attached_until_its_last_connection_ends(String change)
             throws Exception {
         String before = node.config(control.targets(100));
         String after = change.equals("moved")
@@ -52,9 +52,12 @@ abstract class RemovedListenerCases {
         assertThat(weir.attachedAs("front")).isEmpty();
     }
 
-    /** A restart removes the connection's own listener. A reload then removes the interface's last listener. */
+    /**
+     * First a restart moves the connection's listener from the interface "front" to "back1". Then a reload removes the
+     * only other listener on "front".
+     */
     @Test
-    void a_connection_survives_when_two_reloads_leave_an_interface_without_listeners() throws Exception {
+    void a_connection_survives_when_its_interface_loses_all_listeners_in_two_steps() throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"

@@ -78,11 +78,11 @@ class ResetBothEndsTest {
                         .formatted(proxies, weir.pins(), xdpMode));
     }
 
+    /** Afterwards, a target that was at its connection limit accepts a new connection. */
     @ParameterizedTest
     @ValueSource(strings = {"generic", "tc"})
     @Order(1)
-    void the_idle_timeout_resets_both_ends_of_idle_connections_so_a_full_target_accepts_new_ones(String xdpMode)
-            throws IOException {
+    void the_idle_timeout_resets_both_ends_of_an_idle_connection(String xdpMode) throws IOException {
         configure(RESETTING_IDLE, xdpMode);
         assertThat(weir.attachedAs("eth0")).isEqualTo(xdpMode);
         Console console = new Console(balancer);
@@ -157,7 +157,7 @@ class ResetBothEndsTest {
     /** Runs last, because it disconnects the client. */
     @Test
     @Order(3)
-    void resetting_an_idle_connection_closes_both_ends_and_works_even_if_the_client_is_gone() throws IOException {
+    void resetting_an_idle_connection_closes_every_end_that_is_still_reachable() throws IOException {
         configure(PROXIES, "auto");
         Console console = new Console(balancer);
 

@@ -111,13 +111,16 @@ class RestartTest {
 
     @Test
     @Order(5)
-    void an_unavailable_target_stays_unused_after_a_detach_and_a_new_start() {
+    void an_unavailable_target_stays_unused_when_the_node_starts_again_after_weir_detach() {
         startNode("generic");
 
         assertThat(control.ask(50)).containsOnlyKeys("web1");
     }
 
-    /** The checks run only once a minute, so the usual two passed checks would take longer than this test waits. */
+    /**
+     * A target normally needs two passed health checks to recover. Here, checks run only once a minute, so the test
+     * would time out if the node waited for them.
+     */
     @Test
     @Order(6)
     void a_target_serves_again_as_soon_as_the_link_or_route_to_it_returns() {

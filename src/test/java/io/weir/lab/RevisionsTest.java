@@ -120,7 +120,7 @@ class RevisionsTest {
 
     @Test
     @Order(4)
-    void the_weir_vips_script_adds_a_new_VIP_on_the_VRRP_master_and_removes_it_on_a_backup() {
+    void only_the_VRRP_master_holds_a_new_VIP_after_the_vips_script_runs() {
         assertThat(apply(
                         PROXIES.replace("21:80", "22:80")
                                 .replace(
@@ -144,7 +144,8 @@ class RevisionsTest {
     @Test
     @Order(5)
     void the_peer_reverts_an_unconfirmed_change_if_the_node_that_made_it_dies() throws IOException {
-        // Even on a slow machine, the 6 s must be enough to apply the change, kill the node and open a connection.
+        // The rollback comes after 6 s. That must be enough time to apply the change, kill the node and open a
+        // connection, even on a slow machine.
         assertThat(apply(PROXIES, ", \"confirm-sec\": 6")).contains("it is rolled back in 6 s");
         NODES[1].kill();
         assertThat(ask(2)).isEqualTo("web1");
@@ -275,7 +276,7 @@ class RevisionsTest {
 
     @Test
     @Order(11)
-    void check_command_validates_the_stored_revision_and_warns_if_an_edit_needs_a_restart() throws IOException {
+    void weir_check_uses_the_stored_revision_and_warns_about_edits_that_need_a_restart() throws IOException {
         Path file = lab.file("lb2.edn");
         String running = Files.readString(file);
         Files.writeString(file, running.replace(":max-connections 2000", ":max-connections 3000"));
@@ -296,7 +297,7 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void with_revisions_disabled_an_api_change_raises_the_config_unsaved_and_config_differs_alerts() {
+    void without_revisions_an_api_change_raises_alerts_that_the_config_is_unsaved_and_differs() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

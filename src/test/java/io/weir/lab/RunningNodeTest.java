@@ -62,7 +62,7 @@ class RunningNodeTest {
     }
 
     @Test
-    @Order(1) // runs first, because the reloads of other tests log the line that this test waits for
+    @Order(1) // runs first, because a reload in another test would already log the expected line
     void sighup_reloads_the_configuration_file() {
         site.balancer().run("kill -HUP " + node.pid());
         awaitLog("reload (SIGHUP): nothing has changed");
@@ -70,7 +70,7 @@ class RunningNodeTest {
 
     @Test
     @Order(2) // runs early, because later tests add warnings to the node's log
-    void a_second_node_on_the_same_pin_path_or_interfaces_is_refused_and_the_first_keeps_running() {
+    void a_second_node_cannot_use_the_pin_path_or_interfaces_of_a_running_node() {
         Weir other = new Weir(site.balancer(), "other");
         Program.End sameInterface =
                 other.begin(config("").replace(pins, other.pins().toString())).end();

@@ -79,7 +79,7 @@ class ServersOnNodesTest {
     }
 
     @Test
-    void connections_to_servers_that_run_on_the_nodes_go_through_the_master_and_survive_failover() throws Exception {
+    void connections_to_servers_on_the_load_balancer_hosts_survive_a_failover() throws Exception {
         buildNetwork();
         Node first = node(1);
         Node second = node(2);
@@ -178,8 +178,8 @@ class ServersOnNodesTest {
     }
 
     /**
-     * Moves the VIPs as VRRP would. In NAT mode, replies must pass through the master, so this also routes the replies
-     * of the server on the old master through the new master.
+     * Moves the VIPs as VRRP would. Also updates the routes, because in NAT mode all replies must pass through the
+     * master. The server on the node {@code from} now sends its replies through the node {@code to}.
      */
     private void moveVips(Node from, Node to) {
         from.host().run("ip addr flush dev eth0 to %s; ip addr flush dev eth0 to %s".formatted(VIP.v4(), VIP.v6()));

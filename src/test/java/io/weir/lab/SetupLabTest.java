@@ -47,16 +47,18 @@ class SetupLabTest {
         lab.close();
     }
 
+    /** An import is {@code weir setup --from}. The source address is not the one given with {@code --peer}. */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
-    void setup_with_from_refuses_a_second_address_of_the_peer(String source) {
+    void an_import_refuses_a_source_address_that_belongs_to_the_peer(String source) {
         Program.End end = setup(from, source);
         assertThat(end.status()).isEqualTo(2);
         assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
     }
 
+    /** An import is {@code weir setup --from}. The source address belongs to the peer. */
     @Test
-    void setup_with_from_only_warns_if_the_peer_already_runs_weir() throws IOException {
+    void an_import_only_warns_about_a_taken_source_address_if_the_peer_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.End end = setup(from, "10.0.0.252");
             assertThat(end.status()).isZero();
@@ -75,7 +77,7 @@ class SetupLabTest {
     }
 
     @Test
-    void a_plain_setup_warns_about_a_second_address_of_either_host() {
+    void setup_without_an_import_warns_if_either_host_already_has_the_source_address() {
         String plain = "--mode full-nat --vip 192.0.2.80 --target 10.0.0.21:80";
         assertThat(setup(plain, "10.0.0.252").output())
                 .anyMatch(line -> line.startsWith("warning: another host already has the source address 10.0.0.252"));

@@ -39,7 +39,8 @@ abstract class SharedHostCases {
      * attaches to veth interfaces with TC instead of XDP.
      */
     @Test
-    void two_nodes_on_one_host_run_independently_and_leave_other_xdp_programs_and_namespaces_alone() throws Exception {
+    void two_nodes_on_one_host_run_independently() throws Exception {
+        // The nodes must also leave other XDP programs and other network namespaces alone.
         try (Site elsewhere = Site.twoArm(1, Frames.WHOLE)) {
             Host balancer = elsewhere.balancer();
             Host other = elsewhere.lab().host("other");

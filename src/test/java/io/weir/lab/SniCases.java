@@ -61,7 +61,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void handshakes_for_ten_names_reach_the_right_servers_and_preserve_the_client_address(String vip) {
+    void each_of_ten_names_reaches_its_own_server_with_the_client_address_unchanged(String vip) {
         // Choose the curves explicitly. The system's default may be P-384, which needs several times more CPU time.
         List<String> answers = curl(
                         vip,
@@ -102,8 +102,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void the_exact_name_has_priority_over_a_wildcard_and_other_names_go_to_the_default_target(String vip)
-            throws Exception {
+    void routing_tries_the_exact_name_then_a_wildcard_then_the_default_target(String vip) throws Exception {
         assertThat(sni.reached(vip, hello("Exact.A.test.", 0))).isEqualTo("exact");
         assertThat(sni.reached(vip, hello("other.a.test", 0))).isEqualTo("any");
         assertThat(sni.reached(vip, hello("two.labels.a.test", 0))).isEqualTo("default");

@@ -165,8 +165,8 @@ abstract class SniFaultCases {
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.verdict("syn_answered") - answeredBefore - handshakes;
-            // Check that the flood was large enough to overflow the table of pending ClientHellos. Even a slow machine
-            // sends one batch of SYNs, which is enough.
+            // Check that the flood was large enough: if Weir stored each SYN in its table of pending ClientHellos, the
+            // table would have overflowed. Even a slow machine sends one batch of SYNs, which is enough.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",

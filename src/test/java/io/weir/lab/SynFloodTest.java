@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class SynFloodTest {
 
     @Test
-    void a_table_for_a_million_connections_survives_a_syn_flood() throws Exception {
+    void a_node_sized_for_a_million_connections_survives_a_syn_flood() throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE)) {
             flood(site, new Weir(site.balancer(), "weir"), Settings.DEFAULT.withMaxConnections(1_000_000), Mode.NAT);
         }

@@ -28,7 +28,8 @@ import org.junit.jupiter.params.Parameter;
  *           web1
  * </pre>
  *
- * The servers web1 and behind have the same link-local address, so only the zone identifies a target.
+ * The two servers, named "web1" and "behind", have the same link-local address. Only the IPv6 zone (the interface
+ * "front" or "back") tells them apart.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class TargetAddressCases {
@@ -129,7 +130,7 @@ abstract class TargetAddressCases {
     }
 
     @Test
-    void a_link_local_target_on_another_interface_is_reachable_by_its_zone() {
+    void a_link_local_target_on_a_backend_interface_is_reachable() {
         assertLinkLocalServerAnswers("behind", TO_BACK);
     }
 

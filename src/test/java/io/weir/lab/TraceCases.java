@@ -81,9 +81,10 @@ abstract class TraceCases {
                         "2001:db8::80 2001:db8::10 0x0012 out: forwarded");
     }
 
+    /** Also checks that a trace is rate-limited, and that it stops when its command is killed. */
     @Test
     @Order(22)
-    void only_one_trace_runs_at_a_time_and_it_is_rate_limited_and_stops_when_its_command_is_killed() {
+    void only_one_trace_runs_at_a_time() {
         weir.awaitNoTrace();
         Program first = weir.start(List.of(), "trace", "--client", STRANGER);
         first.await(line -> line.contains("tracing"));

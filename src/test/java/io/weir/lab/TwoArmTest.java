@@ -68,8 +68,9 @@ class TwoArmTest {
     @Nested
     @Order(4)
     class Flood {
+        /** Covers the NAT and full NAT modes. */
         @Test
-        void established_flows_survive_a_syn_flood_and_new_connections_succeed_in_nat_and_full_nat() throws Exception {
+        void old_and_new_connections_work_during_a_syn_flood() throws Exception {
             site.cables().forEach(Link::withoutOffloads);
             site.client().usePorts(4000, 28_000);
             FloodedSite.flood(site, weir, Settings.DEFAULT, Mode.NAT, Mode.FULL_NAT);

@@ -92,8 +92,8 @@ final class Weir {
     }
 
     /**
-     * Returns how many packets count against the trace's limit per second. The counter is not cleared when traffic
-     * stops, so the value may belong to an earlier second.
+     * Returns the number of packets traced in the current second, as counted by the trace's rate limiter. The counter
+     * is not cleared when traffic stops, so the value may belong to an earlier second.
      */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
@@ -174,7 +174,7 @@ final class Weir {
         return List.of(arguments).contains("-v") ? start(List.of(), arguments).end() : host.weir(arguments);
     }
 
-    /** Starts a command line on this host inside the test's JVM, and returns at once. */
+    /** Starts a weir command on this host, inside the test's JVM. Does not wait for the command to end. */
     Program startCommand(String... arguments) {
         return host.startWeir(arguments);
     }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LibbpfLibraryTest {
 
     @Test
-    void a_package_without_its_libbpf_does_not_fall_back_to_the_system_library(@TempDir Path directory) {
+    void if_the_bundled_libbpf_is_missing_the_system_libbpf_is_not_used(@TempDir Path directory) {
         String missing = directory.resolve("libbpf.so.1").toString();
         assertThatThrownBy(() -> LibbpfLibrary.load(missing))
                 .isInstanceOf(KernelException.class)

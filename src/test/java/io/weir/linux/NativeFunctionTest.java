@@ -26,7 +26,8 @@ class NativeFunctionTest {
     }
 
     @Test
-    void native_calls_return_untruncated_results_or_a_negative_errno() {
+    void a_native_call_returns_the_result_of_the_function_or_a_negative_errno() {
+        // A 64-bit result must not be truncated.
         assertThat(NativeFunction.libc("labs", JAVA_LONG, JAVA_LONG).callErrno(-1L << 40))
                 .isEqualTo(1L << 40);
         assertThat(NativeFunction.libc("htonl", JAVA_INT, JAVA_INT).call(-1)).isEqualTo(-1);

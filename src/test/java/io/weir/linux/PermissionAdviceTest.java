@@ -23,7 +23,7 @@ class PermissionAdviceTest {
                 "CAP_NET_ADMIN is missing             | 000000c000000000 | " + HOST + "        | false",
                 "root of a container's own users      | 000001ffffffffff | user:[4026532201] | false"
             })
-    void the_advice_for_a_permission_error_names_capabilities_only_if_they_are_missing(
+    void a_permission_error_mentions_capabilities_only_if_the_process_lacks_them(
             String who, String effective, String users, boolean present) {
         assertThat(PermissionAdvice.advice(List.of("Name:\tjava", "CapEff:\t" + effective), users))
                 .isEqualTo(present ? PermissionAdvice.REFUSED : PermissionAdvice.MISSING);

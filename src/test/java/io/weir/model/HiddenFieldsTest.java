@@ -76,7 +76,10 @@ class HiddenFieldsTest {
                 .anyMatch(record::equals);
     }
 
-    /** Returns the class whose constructor a bytecode instruction calls or takes a method reference to, if any. */
+    /**
+     * Returns the class that a bytecode instruction constructs, if any. Both {@code new Foo()} and {@code Foo::new}
+     * count.
+     */
     private static Stream<ClassDesc> constructedBy(CodeElement instruction) {
         return switch (instruction) {
             case InvokeInstruction call
@@ -91,7 +94,10 @@ class HiddenFieldsTest {
         };
     }
 
-    /** A hidden field is stored in an {@link AnnotatedList}. Copying a record with its constructor can lose it. */
+    /**
+     * Some records keep extra ("hidden") fields in an {@link AnnotatedList}. A copy that is made with the record's
+     * constructor can lose those fields.
+     */
     @Test
     void records_with_hidden_fields_are_constructed_only_by_approved_classes() {
         assertThat(WEIR).extracting(CompiledClass::name).contains(Probe.class.getName());
@@ -114,7 +120,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void the_scan_for_forbidden_constructor_calls_finds_both_direct_calls_and_method_references() {
+    void the_constructor_check_finds_both_direct_calls_and_method_references() {
         Group group = WITH_HIDDEN_FIELDS.proxies().getFirst().defaultGroup();
         assertThat(new LosesFields().byCall(group)).isNotEqualTo(group);
 
@@ -188,8 +194,9 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Calls a copy method such as {@code withPort(int)}, and returns the copies. The matching getter is unknown, so the
-     * method is called once for each getter that returns the parameter's type, with that getter's value.
+     * Calls a copy method such as {@code withPort(int)} with the record's current value, and returns the copies. The
+     * test does not know which getter returns that value. So it tries every getter of the right type, and makes one
+     * copy for each.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

@@ -85,8 +85,9 @@ class ServerNameTest {
         assertThatThrownBy(() -> SniRoute.normalised("ü".repeat(58))).hasMessageContaining("a label of 64 characters");
     }
 
+    /** Uses only letters that all IDNA versions treat alike. */
     @Test
-    void punycode_encoding_matches_the_jdk_for_letters_that_all_idna_versions_treat_alike() {
+    void punycode_encoding_gives_the_same_result_as_the_jdk() {
         String letters = "abcXYZäÖéñжЯλ例え한ก";
         Seed.times(500, random -> {
             StringBuilder name = new StringBuilder();

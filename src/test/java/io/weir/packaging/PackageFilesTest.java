@@ -57,7 +57,7 @@ class PackageFilesTest {
     }
 
     @Test
-    void the_manual_pages_list_the_installed_files_and_do_not_refer_to_text_above_or_below() {
+    void the_manual_pages_describe_the_installed_files_and_the_configuration_keys() {
         assertThat(files.resolve("weir.8"))
                 .content()
                 .contains(".SH FILES", "/etc/weir/weir.edn", "127.0.0.1:8081", "/usr/share/doc/weir");

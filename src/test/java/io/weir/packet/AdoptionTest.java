@@ -53,9 +53,10 @@ class AdoptionTest extends SurroundedTest {
         });
     }
 
+    /** Also checks that a later flow from the same client port is copied. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void migration_skips_an_ended_flow_but_copies_a_later_flow_from_the_same_client_port(Family family) {
+    void migration_does_not_revive_a_flow_that_has_just_ended(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
@@ -71,7 +72,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_handshake_that_spans_a_flow_table_migration_completes_without_a_latency_sample(Family family) {
+    void a_migrated_half_open_connection_completes_but_reports_no_handshake_time(Family family) {
         run(family, story -> {
             story.node(Setup::withEvents);
             assertThat(adopt(story, TCP, State.SYN_SENT, order -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -98,7 +99,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void an_upgrade_does_not_mistake_an_open_sni_connection_for_an_ended_one_from_the_same_client_port() {
+    void an_ended_sni_connection_does_not_block_migrating_a_new_one_from_its_port() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -120,7 +121,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_cross_family_handshake_that_began_before_a_migration_completes(Family family) {
+    void a_half_open_cross_family_connection_survives_a_migration(Family family) {
         run(family, story -> {
             Crossing connection = Crossing.start(story);
             assertThat(adopt(story, TCP, State.SYN_SENT, crossing(story))).isEqualTo(FlowCommandAbi.ORDER_DONE);

@@ -79,8 +79,9 @@ class CallDepthTest {
                 .isEmpty();
     }
 
+    /** Covers static functions, global functions and callbacks. Also covers stack that is used through a pointer. */
     @Test
-    void the_stack_estimate_includes_static_and_global_functions_callbacks_and_stack_pointers() {
+    void the_stack_estimate_follows_every_kind_of_call() {
         byte[] object = Clang.object("""
                 #include <linux/bpf.h>
                 #include <bpf/bpf_helpers.h>
@@ -121,7 +122,10 @@ class CallDepthTest {
         return new Chain(Stream.concat(Stream.of(own), below.frames().stream()).toList());
     }
 
-    /** The stack size: the lowest offset from the frame pointer that a load, a store or pointer arithmetic reaches. */
+    /**
+     * Returns a function's stack size: how far below the frame pointer the function reaches. Loads, stores and pointer
+     * arithmetic all count.
+     */
     private static int stackBytes(List<Instruction> code) {
         boolean[] isFramePointer = new boolean[FRAME_POINTER + 1];
         isFramePointer[FRAME_POINTER] = true;

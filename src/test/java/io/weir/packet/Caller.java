@@ -241,8 +241,8 @@ final class Caller {
     }
 
     /**
-     * Expects the data path to drop the packet that {@code step} injects, and to send the buffered client data in
-     * {@code segments} to the target.
+     * Expects the data path to drop the packet of {@code step}, and to send {@code segments} to the target. These
+     * segments hold the client data that the data path has buffered.
      */
     void replays(Step step, List<Packet> segments) {
         step.feeding(segments).dropped(HELLO_TAKEN);

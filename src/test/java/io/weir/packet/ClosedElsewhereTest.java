@@ -115,7 +115,8 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_replica_is_taken_over_and_probed_if_this_node_already_saw_the_clients_fin_or_rst(Family family) {
+    void a_flow_is_probed_if_its_replica_arrives_after_the_client_closed(Family family) {
+        // This node sees the client's FIN or RST first. When the replica arrives, the node takes the flow over.
         for (int last : new int[] {RST, FIN | ACK}) {
             runReplicating(family, story -> {
                 story.path()
@@ -145,7 +146,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_flow_that_this_node_opened_gets_keepalive_probes_only_if_user_space_asks_for_them() {
+    void a_locally_opened_flow_gets_keepalive_probes_only_on_request() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             assertThat(probesAfterSilence(story)).isZero();
@@ -160,7 +161,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_node_resets_a_connection_that_a_peer_deleted_even_if_the_node_just_took_it_over(Family family) {
+    void a_connection_deleted_by_a_peer_is_reset_even_right_after_a_takeover(Family family) {
         for (boolean isPromoted : new boolean[] {false, true}) {
             runReplicating(family, story -> {
                 Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -204,7 +205,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_peers_fin_report_is_recorded_even_after_this_node_took_over_the_dsr_connection() {
+    void a_dsr_flow_records_fins_reported_by_a_peer_even_after_a_takeover() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 
@@ -219,7 +220,8 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_nat_flow_that_was_taken_over_closes_when_a_peer_reports_the_second_fin(Family family) {
+    void a_peer_can_report_the_fin_that_closes_a_full_nat_flow(Family family) {
+        // This node takes the flow over after the client's FIN. Then the peer reports the target's FIN.
         runReplicating(family, story -> {
             FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN);
 

@@ -85,7 +85,7 @@ class CompletenessTest {
             Map.entry(Reason.NO_TARGET_OF_FAMILY, ONLY_WHERE_PACKETS_COME_IN)));
 
     @Test
-    void every_reason_code_is_tested_at_each_hook_and_in_each_family_where_it_can_occur() {
+    void every_reason_code_is_tested_for_every_possible_hook_and_address_family() {
         List<String> missing = new ArrayList<>();
         for (Reason reason : Reason.values()) {
             for (Family family : Family.values()) {

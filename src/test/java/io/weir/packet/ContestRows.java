@@ -157,9 +157,9 @@ final class ContestRows {
     }
 
     /**
-     * Makes the target answer the SYN of {@code next} with a challenge ACK (RFC 5961 section 4.2), as if
-     * {@code earlier} were still open on the target. Expects the data path to reset {@code earlier}, and to resend the
-     * SYN immediately.
+     * Opens the connection {@code next} while the target still considers the connection {@code earlier} open. The
+     * target therefore answers the new SYN with a challenge ACK (RFC 5961 section 4.2). Expects the data path to reset
+     * {@code earlier}, and to resend the SYN immediately.
      */
     private static void displaces(Story story, Caller next, Caller earlier) {
         next.calls(next.hello(), Outcome.ROUTED);

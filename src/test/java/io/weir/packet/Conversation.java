@@ -101,7 +101,10 @@ final class Conversation {
         }
     }
 
-    /** Makes the target retransmit its unacknowledged bytes. Includes its FIN if it has received the client's FIN. */
+    /**
+     * Makes the target retransmit its unacknowledged bytes. If the client's FIN has arrived, the target also sends a
+     * FIN.
+     */
     void targetRepeats() {
         if (accepted) {
             int end = RESPONSE.length + (delivered() > stream.length ? 1 : 0);

@@ -75,8 +75,8 @@ final class CounterReader {
     }
 
     /**
-     * Returns the number of connections opened so far, by proxy and target. Reading these counts from their BPF map is
-     * slow, so they are cached until the total of the connection counters in {@code targets} changes.
+     * Returns the number of connections opened so far, by proxy and target. Reading the BPF map is slow, so the result
+     * is cached. The map is read again only if the counters in {@code targets} show a different total of connections.
      */
     private Map<String, Long> connections(Map<Integer, Map<Counters.Count, Long>> targets) {
         long count = targets.values().stream()

@@ -168,8 +168,8 @@ final class CrossFamilyRows {
     }
 
     /**
-     * Returns a different address. Flow records store a hash of an IPv6 address, so for IPv6 this method causes a hash
-     * collision by swapping two 32-bit words.
+     * Returns a different address. For IPv6, it swaps the last two 32-bit words, so the result has the same hash as the
+     * original. Flow records store that hash, so this tests a hash collision.
      */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4

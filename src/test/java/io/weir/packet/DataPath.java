@@ -110,7 +110,8 @@ public final class DataPath implements AutoCloseable {
     /**
      * Changes the connection limit without reloading the BPF programs. Takes effect at the next {@link #install}.
      *
-     * @param limit must not exceed the greater of the initial limit and {@link Row#ROOMY}
+     * @param limit the new limit, which must fit in the tables. The tables were sized for the initial limit, but for at
+     *     least {@link Row#ROOMY} connections
      */
     public void resize(int limit) {
         if (limit != room) {
@@ -207,7 +208,7 @@ public final class DataPath implements AutoCloseable {
         return hellos;
     }
 
-    /** Returns the table of replicated flows. Discards the cached counters, because the caller may change them. */
+    /** Returns the table of replicated flows. Using it can change counters, so the cached counters are discarded. */
     public ShadowTable shadows() {
         last = null;
         return shadows;

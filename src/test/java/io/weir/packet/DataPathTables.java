@@ -42,7 +42,10 @@ public final class DataPathTables implements AutoCloseable {
             char weir_license[] SEC("license") = "GPL";
             """);
 
-    /** The minimum number of buckets to read, because the data path may store a flow in any of 16 nearby buckets. */
+    /**
+     * The data path may store a flow in any of 16 neighbouring buckets. So this class reads at least 16 buckets, even
+     * if a test has configured fewer.
+     */
     private static final int NEIGHBOURS = 16;
 
     private static final int WAY_BITS = 5;

@@ -157,7 +157,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_deleted_by_an_operator_is_counted_as_ended_once_and_its_client_is_reset(Family family) {
+    void deleting_a_flow_twice_counts_one_ended_connection_and_resets_the_client(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.handshake();
@@ -193,7 +193,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_connection_is_reset_every_time_even_if_the_client_keeps_reusing_its_port(Family family) {
+    void deleting_a_connection_resets_it_even_if_earlier_connections_used_the_same_client_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(2);

@@ -42,9 +42,10 @@ class DirectReturnModelTest extends SurroundedTest {
 
     private record Path(DirectWay way, Role target) {}
 
+    /** The random steps include configuration changes and SYN floods. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_connection_keeps_its_target_and_tunnel_during_configuration_changes_and_syn_floods(Family family) {
+    void a_connection_never_changes_its_target_or_tunnel(Family family) {
         inHistory(family, history -> {
             IntStream.range(0, STEPS).forEach(history::step);
             assertThat(history.path.tables().read().halfOpen().size())

@@ -153,7 +153,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_stops_counting_as_active_when_the_closing_timeout_passes_after_a_client_rst(Family family) {
+    void after_a_client_rst_a_flow_counts_as_active_only_until_the_closing_timeout(Family family) {
         run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -175,8 +175,9 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // The expiry timer has meanwhile stopped counting CLIENT's idle flow as active. Each step checks all
-            // counter changes since the previous packet, so this step must expect that change with ending(TARGET).
+            // ending(TARGET) expects that the target has one active flow less. This SYN does not cause that change: the
+            // expiry timer did, when it found CLIENT's flow idle. But the check covers all counter changes since the
+            // previous packet.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -235,8 +236,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // A target's RST counts as a failure of that target only in the flow's first second. So this RST must not
-            // be counted. It would be counted if the flow's age had wrapped around.
+            // This RST must not count as a failure of the target, because an RST counts only in the flow's first
+            // second. If the flow's age had wrapped around, the flow would look new and the RST would count.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -346,7 +347,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_answered_syn_is_not_counted_as_a_timeout_even_if_the_answer_used_the_wrong_interface(Family family) {
+    void a_syn_answered_on_the_wrong_interface_does_not_count_as_a_timeout(Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);

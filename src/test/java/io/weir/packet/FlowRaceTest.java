@@ -75,7 +75,7 @@ class FlowRaceTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void concurrent_handshakes_do_not_evict_each_other_while_their_flow_table_bucket_has_free_slots(Family family) {
+    void concurrent_handshakes_do_not_evict_each_other_from_a_bucket_with_free_slots(Family family) {
         int each = family == Family.V4 ? 15 : 7;
         assertThat(roundsByHandshakes(family, each, each)).isEqualTo(Map.of(2L * each, ROUNDS));
     }

@@ -257,9 +257,9 @@ final class ForwardRows {
     }
 
     /**
-     * Returns a test case in which the data path must pass the packets of both directions to the kernel's stack.
-     * Replies must be passed untranslated. A translated reply would have the VIP as its source, and the kernel drops
-     * incoming packets from a local address.
+     * Returns a test case in which the data path passes both requests and replies to the kernel's stack. Requests are
+     * translated first, but replies are not. A translated reply would have the VIP as its source. The VIP is a local
+     * address, and the kernel drops incoming packets that have a local source address.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

@@ -26,10 +26,7 @@ final class FragmentationRows {
     /** The payload size of an IPv6 fragment: the minimum MTU, less the IPv6 header and the fragment header. */
     private static final int IPV6_PIECE = 1280 - 40 - 8;
 
-    /**
-     * The size of the marker at the start of skb->cb, by which the data path recognizes a packet that it is
-     * fragmenting.
-     */
+    /** The size of the marker at the start of skb->cb. The data path marks a packet while it is fragmenting it. */
     private static final int MARK_BYTES = 8;
 
     private FragmentationRows() {}

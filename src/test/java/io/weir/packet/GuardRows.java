@@ -53,7 +53,7 @@ final class GuardRows {
                             story.client(api.tagged(0, 0)).dropped(Reason.LOOPBACK);
                             story.client(api.tagged(0, 0, 0)).dropped(Reason.LOOPBACK);
                             story.client(api.tagged(0, 0, 0, 0, 0)).dropped(Reason.LOOPBACK);
-                            // a non-zero VLAN ID means that the packet is for another interface
+                            // With VLAN ID 7, the packet belongs to a VLAN interface, not to this interface.
                             story.client(api.tagged(0, 7, 0)).passed(Reason.NOT_IP);
                         })
                         .counting(Reason.LOOPBACK, Reason.NOT_IP),

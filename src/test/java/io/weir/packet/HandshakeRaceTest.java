@@ -30,8 +30,9 @@ class HandshakeRaceTest extends SurroundedTest {
     private static final int ROUNDS = 400;
 
     /**
-     * The number of client ports, each with one flow. It is small because the test's flow table has a single bucket.
-     * That bucket must hold all the flows, even in IPv6, plus one record that a duplicate packet may create.
+     * The number of client ports. Each port has one flow. The test's flow table has a single bucket, so the number must
+     * be small: all flows must fit into that bucket, even with IPv6. The bucket also needs room for one extra record,
+     * which a duplicate packet may create.
      */
     private static final int PORTS = 7;
 
@@ -44,7 +45,7 @@ class HandshakeRaceTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_handshake_whose_packets_arrive_twice_is_confirmed_and_counted_once(Family family) {
+    void a_handshake_with_duplicated_packets_establishes_one_flow_and_is_counted_once(Family family) {
         System.out.println("handshake race: seed " + seed);
         withDataPath(Row.ROOMY, path -> {
             try (ExecutorService second = Executors.newSingleThreadExecutor()) {

@@ -153,7 +153,8 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_flood_of_syns_and_forged_syn_cookies_allocates_no_state_and_harms_no_real_connection() {
+    void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
+        // The flood must not allocate any state either.
         times(1, random -> {
             Caller established = new Caller(story);
             Caller waiting = established.next();
@@ -205,7 +206,8 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_client_must_resend_its_whole_client_hello_or_be_reset_if_the_buffered_part_was_discarded() {
+    void an_evicted_connection_is_reset_unless_the_client_resends_its_whole_client_hello() {
+        // An eviction discards the part of the ClientHello that the data path has buffered.
         times(1, random -> {
             Caller reading = new Caller(story);
             Caller calling = reading.next();
@@ -241,7 +243,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_syn_cookie_is_rejected_if_it_has_expired_was_altered_or_comes_from_another_port() {
+    void expired_altered_and_stolen_syn_cookies_are_rejected() {
         times(1, random -> {
             Caller caller = new Caller(story);
             Caller late = caller.next();

@@ -156,7 +156,7 @@ final class Hellos {
     /** Simulates that days have passed since a target last declined SACK, by moving that timestamp into the past. */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
-        // At the tests' high clock rate, a day in jiffies overflows 32 bits. Truncate it as the data path does.
+        // Tests use a million jiffies per second, so one day overflows 32 bits. Truncate it as the data path does.
         long day = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
         BpfMap map = objects.map(MapShape.TARGET_OPTIONS);
         try (Arena arena = Arena.ofConfined()) {
@@ -170,8 +170,8 @@ final class Hellos {
     }
 
     /**
-     * Clears the cache of clients' exact MSS values, to simulate that later SYNs have overwritten its entries. The data
-     * path must then fall back to the rounded MSS that the SYN cookie encodes.
+     * Clears the cache of clients' exact MSS values, as if later SYNs had overwritten them. The data path must then use
+     * the rounded MSS from the SYN cookie.
      */
     void forgetExactMss() {
         long offset = HelloLayouts.SET.field("exact_mss").offset();

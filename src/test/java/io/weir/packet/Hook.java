@@ -6,8 +6,8 @@ public enum Hook {
     XDP(2, 1),
     INGRESS(-1, 2),
     /**
-     * The TC egress hook, which sees the replies that this host's network stack sends. Tests of this hook send the
-     * clients' packets to TC ingress.
+     * The TC egress hook, which sees the replies that this host's network stack sends. It does not see the clients'
+     * packets, so tests of this hook inject those at TC ingress.
      */
     EGRESS(-1, 2);
 

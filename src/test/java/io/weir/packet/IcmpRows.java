@@ -231,8 +231,8 @@ final class IcmpRows {
     /**
      * Sends an ICMP error from the target-side network, and expects it to reach the client.
      *
-     * @param wrong the packet quoted in the ICMP error before NAT
-     * @param original the packet that must be quoted in the ICMP error after NAT
+     * @param wrong the packet that the error quotes when it enters the data path
+     * @param original the packet that the error must quote when it reaches the client
      */
     static void answers(Story story, Role by, Packet wrong, Packet original, int quoted) {
         Packet error = error(story, by, CLIENT, wrong, quoted);
@@ -247,8 +247,8 @@ final class IcmpRows {
     /**
      * Sends an ICMP error from the client-side network, and expects it to reach the target.
      *
-     * @param wrong the packet quoted in the ICMP error before NAT
-     * @param original the packet that must be quoted in the ICMP error after NAT
+     * @param wrong the packet that the error quotes when it enters the data path
+     * @param original the packet that the error must quote when it reaches the target
      */
     static void asks(Story story, Role by, Packet wrong, Packet original, int quoted) {
         Packet expected = error(story, by, TARGET, original, quoted).routed(Side.SERVERS, TARGET);

@@ -97,7 +97,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void only_tcp_connections_are_reset_when_idle_and_only_if_their_proxy_enables_that() {
+    void idle_resets_affect_only_tcp_connections_of_proxies_that_enable_them() {
         run(Family.V4, story -> {
             story.node(setup -> setup.with(Setup.vip(OTHER_VIP, Family.V4, Setup.OTHER_PROXY, Setup.GROUP)));
             story.pool(resetting(TIMEOUT));
@@ -172,7 +172,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void after_a_takeover_the_idle_timeout_starts_only_when_this_node_sees_a_packet_of_the_connection() {
+    void after_a_takeover_the_idle_timer_starts_with_the_next_packet() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT));
             story.carriedByPeer(TCP);
@@ -201,7 +201,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_connection_that_a_peer_reset_for_being_idle_also_ends_here_if_this_node_saw_no_recent_traffic() {
+    void an_idle_reset_reported_by_a_peer_ends_a_connection_that_is_idle_here_too() {
         run(Family.V4, story -> {
             takeOver(story);
             story.later(TIMEOUT);

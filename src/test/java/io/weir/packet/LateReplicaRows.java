@@ -71,7 +71,10 @@ final class LateReplicaRows {
                         .counting(CONNECTION_UNKNOWN));
     }
 
-    /** Returns the cases with and without a peer, for a kind of listener that cannot adopt unknown connections. */
+    /**
+     * Returns the test cases for a packet of an unknown connection, on a node with a peer and on a node without one.
+     * The listener must be of a kind that cannot take over a connection whose SYN it did not see.
+     */
     private static List<Row> withAndWithoutPeer(String listener, Consumer<Story> configure) {
         return List.of(
                 Row.of(
@@ -123,12 +126,13 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and prepares the map "failure_marks".
+     * Enables replication, and sets the age of all entries in the map "failure_marks".
      *
-     * <p>With replication, the data path gives an unknown connection one second for its replica to arrive. It needs a
-     * free entry in that map to time the wait.
+     * <p>When a packet of an unknown connection arrives, the data path waits one second for a peer to replicate that
+     * connection. The data path records the start of the wait in a free entry of "failure_marks".
      *
-     * @param ageSeconds the age to give all entries. An entry is free once it is a second old, so 0 leaves none free
+     * @param ageSeconds the age of the entries. An entry becomes free after one second, so pass 0 to simulate a full
+     *     map
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

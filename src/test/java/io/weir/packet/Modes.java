@@ -30,7 +30,7 @@ import java.util.Set;
  * @param flags the bits of {@code enum service_flag}
  * @param sources the hosts whose addresses are used as NAT source addresses
  * @param ports the number of NAT source ports, starting at {@link #FIRST_PORT}
- * @param vips the VIP that is the NAT source address when translating between IPv4 and IPv6; at most one element
+ * @param vips zero or one VIP, to use as the NAT source address when translating between IPv4 and IPv6
  */
 public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort, List<Role> vips) {
 
@@ -88,8 +88,8 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             surroundings.index(Side.NARROW))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            // The data path has a filter that quickly skips a packet unless its destination is a VIP. Disable the
-            // filter, because it could also skip the replies to a NAT source address.
+            // The data path has a filter that quickly skips packets that are not addressed to a VIP. Disable the
+            // filter, because it could also skip the replies that are addressed to a NAT source address.
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }

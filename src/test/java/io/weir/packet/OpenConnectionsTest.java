@@ -58,7 +58,7 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     @Test
-    void a_connection_stops_counting_as_open_after_an_RST_and_counts_again_if_traffic_continues() {
+    void a_reset_connection_counts_as_closed_unless_its_traffic_continues() {
         run(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));

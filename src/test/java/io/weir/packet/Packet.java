@@ -392,8 +392,8 @@ public record Packet(
     }
 
     /**
-     * The value of an extension header's length field: its size in 8-byte units minus 1, or for the authentication
-     * header in 4-byte units minus 2 (RFC 4302).
+     * Returns the value of an extension header's length field. This is normally the size in 8-byte units, minus 1. For
+     * the authentication header, it is the size in 4-byte units, minus 2 (RFC 4302).
      */
     private static int lengthOf(Extension header) {
         int bytes = header.body.length + 2;

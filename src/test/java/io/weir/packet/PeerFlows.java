@@ -67,7 +67,7 @@ public final class PeerFlows {
                 CloseFlags.NONE);
     }
 
-    /** Returns a copy of the flow that was established the given time ago. */
+    /** Returns a copy of the flow, with the time since its establishment set to {@code age}. */
     public static FlowRecord aged(FlowRecord flow, Duration age) {
         return new FlowRecord(
                 flow.protocol(),

@@ -61,9 +61,9 @@ final class PerDatagramFeatureRows {
                             Story story = socket.story();
                             story.exchange();
                             socket.uses(TURNS, OTHER_TARGET);
-                            // The fast path learns that a port has a :per-datagram listener from the first datagram to
-                            // that port. Send that datagram from another client port, so that the existing flow is not
-                            // affected.
+                            // The fast path learns about a :per-datagram listener only when a first datagram reaches
+                            // that listener. Send such a datagram now. Use another client port, so that the existing
+                            // flow is not affected.
                             assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                                     .isEqualTo(OTHER_TARGET);
                             socket.reaches(OTHER_TARGET);
@@ -179,15 +179,17 @@ final class PerDatagramFeatureRows {
                             false,
                             true)));
                     story.forwardBy(Mode.FULL_NAT.modes.withPorts(1000));
-                    socket.uses(TURNS, NARROW_TARGET); // the VIP is not in this target's network
+                    // The VIP is outside this target's subnet, so the NAT source is the host's address.
+                    socket.uses(TURNS, NARROW_TARGET);
                     Packet datagram = socket.datagram().toward(host, VIP.port());
                     byte[] first = story.path()
                             .pass(story.hook(), Side.CLIENTS, datagram.frame(), 0)
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
-                        // A datagram takes the slow path to renew the flow record once that record is 0.25 s old. With
-                        // this pause, the datagrams therefore alternate between the fast and the slow path.
+                        // Once the flow record is 0.25 s old, the next datagram takes the slow path and renews it. With
+                        // a pause of 0.2 s, every second datagram takes the slow path, and the others take the fast
+                        // path.
                         story.later(0.2);
                     }
                 }),

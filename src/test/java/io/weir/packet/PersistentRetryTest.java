@@ -32,7 +32,7 @@ class PersistentRetryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OTHER_TARGET", "THIRD_TARGET"})
-    void a_retried_syn_follows_the_session_persistence_entry_if_the_entry_has_changed_meanwhile(Role moved) {
+    void a_retried_syn_goes_to_the_new_target_if_the_persistence_entry_has_changed(Role moved) {
         run(Family.V4, story -> {
             openToSilentTarget(story);
             PoolRows.pool(story, options(), moved);

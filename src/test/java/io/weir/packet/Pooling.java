@@ -132,8 +132,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears the load balancing state in the BPF maps before a test switches to the options {@code next}. Maps that the
-     * data path does not read with the new options are left as they are.
+     * Clears the load balancing state in the BPF maps. A test calls this before it switches to the options {@code
+     * next}. If {@code next} is {@link #NONE}, the data path ignores some of the maps, so those are not cleared.
      */
     static void forget(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));

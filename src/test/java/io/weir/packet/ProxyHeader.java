@@ -23,7 +23,9 @@ final class ProxyHeader {
         return ("PROXY UNKNOWN " + "f".repeat(bytes - 16) + "\r\n").getBytes(ISO_8859_1);
     }
 
-    /** Builds a version 2 header for IPv4 with one TLV field, whose value is {@code value} bytes long. */
+    /**
+     * Builds a version 2 header for IPv4 with one TLV field. {@code value} is the length of the field's data in bytes.
+     */
     static byte[] v2(int value) {
         return ByteBuffer.allocate(V2_FIXED_BYTES + 15 + value)
                 .put(V2_SIGNATURE.getBytes(ISO_8859_1))

@@ -268,7 +268,10 @@ final class RangeRows {
         return packet.toward(OPEN_TARGET.address(story.family()), port).routed(OPEN_TARGET.side(), OPEN_TARGET);
     }
 
-    /** OPEN_TARGET replies from this port, and the client receives the reply from the same port of the VIP. */
+    /**
+     * Sends a reply from the target's {@code port}. Expects the reply to be forwarded with the VIP as its source
+     * address, and with the same source port.
+     */
     private static void answers(Story story, Packet packet, int port) {
         Packet answer = packet.outOf(OPEN_TARGET.address(story.family()), port);
         Packet translated = answer.outOf(OTHER_VIP.address(story.family()), port);

@@ -58,7 +58,7 @@ public record Setup(
 
     public static final int ESTABLISHED_SECONDS = 300;
     public static final int UDP_SECONDS = 60;
-    /** How long an idle flow stays in the flow table, as long as the table has free space. */
+    /** How long an idle flow stays in the flow table if the table has free space. */
     public static final int TCP_MEMORY_SECONDS = 900;
 
     public static final int UDP_MEMORY_SECONDS = 120;
@@ -127,7 +127,10 @@ public record Setup(
     /** Identifies the targets of one group in one address family. */
     public record Slice(int group, Family family) {}
 
-    /** Returns the default setup. Its proxy listens on the VIP and on the clients' interface, and uses TARGET. */
+    /**
+     * Returns the default setup: one proxy that forwards to {@code Role.TARGET}. The proxy has listeners on the VIP,
+     * and another listener for any address on the clients' interface.
+     */
     public static Setup usual() {
         List<Listener> listeners = new ArrayList<>();
         for (Family family : Family.values()) {
@@ -346,7 +349,10 @@ public record Setup(
                 names);
     }
 
-    /** Stops new connections to these targets. With {@code keepsDatagrams}, they keep their existing UDP flows. */
+    /**
+     * Stops new connections to these targets. If {@code keepsDatagrams} is true, the targets still serve their existing
+     * UDP flows.
+     */
     public Setup withholding(boolean keepsDatagrams, Role... targets) {
         Map<Integer, Boolean> out = new HashMap<>();
         for (Role target : targets) {

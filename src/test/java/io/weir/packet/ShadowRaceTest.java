@@ -90,8 +90,8 @@ class ShadowRaceTest extends SurroundedTest {
     }
 
     /**
-     * Adds connections as if a peer had replicated them. Each replica uses the client port of a local connection, and
-     * is newer than that connection. If the two have different targets, the replica replaces the local connection.
+     * Adds connections as if a peer had replicated them. Each replica conflicts with an older local connection from the
+     * same client port. The replica replaces the local connection if their targets differ.
      */
     private static void tell(ShadowTable shadows, Family family, Random random) {
         for (int round = 0; round < ROUNDS; round++) {

@@ -119,7 +119,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flows_that_differ_in_their_tcp_sequence_offset_are_different_connections(Family family) {
+    void the_tcp_sequence_offset_distinguishes_connections_with_the_same_addresses(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord plain = flow(story, CLIENT, VIP, TARGET);
             FlowRecord first = FlowCopies.withSplice(plain, Optional.of(new Flow.Splice(0, 8)));
@@ -216,7 +216,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_node_keeps_its_flow_if_a_peer_claims_the_connection_but_the_replica_cannot_be_stored(Family family) {
+    void a_local_flow_is_kept_if_there_is_no_room_to_store_the_peers_copy(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(setup -> setup.withBuckets(1));
             story.handshake();

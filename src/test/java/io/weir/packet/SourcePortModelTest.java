@@ -256,8 +256,8 @@ class SourcePortModelTest extends SurroundedTest {
         /**
          * Advances the clock by 0.3 s. The step is small, so that no handshake times out during the test.
          *
-         * <p>The clock stands still while any connection is in stage CLOSED. Otherwise several steps could add up to a
-         * second since that connection's RST, and a packet that late would reopen the connection.
+         * <p>The clock stands still while any connection is in stage CLOSED. Otherwise a whole second could pass after
+         * that connection's RST. A packet that arrives a second after the RST would reopen the connection.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -124,9 +124,9 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // Advance the clock so that the first three flows become old enough to lose their
-                                    // NAT ports. Weir searches for a free port at random and may miss the last ones. It
-                                    // must then take a port from an old flow.
+                                    // Weir searches for a free NAT port at random, and may miss the last free ones. It
+                                    // must then take a port from an old flow. Advance the clock, so that the first
+                                    // three flows are old enough for that.
                                     story.later(3);
                                 }
                             }

@@ -72,9 +72,9 @@ final class SpareObjects {
                         arena.allocate((long) indices.length * map.valueSize(), 8),
                         indices.length);
             }
-            // A one-element map that reaches the next branch is a program array or a map of maps. Its key is an array
-            // index, which exists even after a deletion. deleteAll would therefore loop forever, so delete only once.
         } else if (entries == 1) {
+            // This is a program array or a map of maps. Its only key is the array index 0, which still exists after a
+            // deletion. deleteAll() would therefore loop forever, so delete the entry just once.
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));
             }

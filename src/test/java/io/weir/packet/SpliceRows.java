@@ -217,7 +217,12 @@ final class SpliceRows {
                         new byte[0])));
     }
 
-    /** TCP options with {@code at} NOPs followed by the given number of SACK blocks. */
+    /**
+     * Builds TCP options: first some NOPs, then a SACK option.
+     *
+     * @param at the number of NOPs
+     * @param blocks the number of SACK blocks
+     */
     private static byte[] sack(int at, int blocks, int isn) {
         byte[] options = new byte[Math.ceilDiv(at + 2 + 8 * blocks, 4) * 4];
         Arrays.fill(options, (byte) 1);

@@ -19,8 +19,8 @@ record SynOptions(int mss, boolean sack, int scale) {
     }
 
     /**
-     * Returns the TCP options in an awkward but valid encoding: unaligned, with timestamps between them, and with an
-     * end-of-list option.
+     * Returns the TCP options in an awkward but valid encoding. The options are not aligned, a timestamps option is
+     * mixed in, and an end-of-list option comes last.
      */
     byte[] offered() {
         ByteBuffer bytes = ByteBuffer.allocate(20);

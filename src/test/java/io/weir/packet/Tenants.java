@@ -67,8 +67,9 @@ final class Tenants {
     }
 
     /**
-     * Returns two test cases that are built by {@link #row}. In the second one, the target's packets are handled at TC
-     * egress. Both cases expect the data path to count the reason codes in {@code others}.
+     * Like {@link #row}, but returns the test case twice. The second copy handles the target's packets at TC egress.
+     *
+     * @param others further reason codes that the data path must count in both copies
      */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return List.of(

@@ -153,9 +153,10 @@ final class TwoMastersRows {
     }
 
     /**
-     * Returns a test case that checks that {@code packet} is not mistaken for another master's announcement of the
-     * shared address. After a real announcement, the data path drops neighbour solicitations for that address. The test
-     * therefore expects a solicitation to pass.
+     * Returns a test case in which {@code packet} must not count as an announcement by another master.
+     *
+     * <p>After a real announcement, the data path would drop neighbour solicitations for the announced address. So the
+     * test sends {@code packet} and then a solicitation, and expects the solicitation to pass.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

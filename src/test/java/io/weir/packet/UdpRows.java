@@ -103,8 +103,8 @@ final class UdpRows {
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
-                            // Simulate a flow table with room for four flows. Such a table counts as nearly full at
-                            // three flows, because its high watermark is 3/4 of its capacity.
+                            // A high watermark of 3 simulates a table with room for four flows, because the watermark
+                            // is 3/4 of the capacity. Two UDP flows then fill half of the table.
                             story.node(setup -> setup.withHighWatermark(3));
                             confirm(story, 5000);
                             confirm(story, 5001);

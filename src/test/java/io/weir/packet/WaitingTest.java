@@ -116,9 +116,10 @@ class WaitingTest extends SurroundedTest {
         });
     }
 
+    /** A segment that waits too long is dropped. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void data_queued_behind_the_proxy_header_is_sent_after_its_ack_or_dropped_after_a_timeout(Family family) {
+    void client_data_is_queued_until_the_target_acknowledges_the_proxy_header(Family family) {
         runWithQueue(family, story -> {
             Headed headed = Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
             byte[] second = headed.request(ACK, FIRST + 1000, NOTHING, DATA).frame();

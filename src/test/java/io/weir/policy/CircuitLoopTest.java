@@ -90,8 +90,8 @@ class CircuitLoopTest {
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
         // Each half-open phase should admit 3 trial connections. But the breaker reads the counters only once a second,
-        // so it may admit one extra second of traffic. In that second, clients open 20 connections, and the half-open
-        // target gets a quarter of them.
+        // so it may admit one extra second of traffic. Clients open 20 connections per second, and a half-open target
+        // gets a quarter of the traffic. That allows 20 / 4 extra connections per phase.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 
@@ -104,9 +104,11 @@ class CircuitLoopTest {
                 loop.run(behavior, seconds);
                 assertThat(loop.circuit).as("%s", behavior).isNotInstanceOf(Closed.class);
 
-                // Wait 30 s for pending handshakes to time out, and 30 s for the circuit breaker's reset timeout. Then
-                // wait 21 s for the half-open breaker's trial traffic to ramp up, and 31 s for the results of that
-                // traffic.
+                // Run long enough for the circuit to close:
+                // - 30 s for the pending handshakes to time out
+                // - 30 s for the circuit breaker's reset timeout
+                // - 21 s for the trial traffic to ramp up while the circuit is half-open
+                // - 31 s for the results of the trial connections
                 loop.run(Behavior.GOOD, 30 + 30 + 21 + 31);
 
                 assertThat(loop.circuit).as("%s", behavior).isInstanceOf(Closed.class);
@@ -129,7 +131,8 @@ class CircuitLoopTest {
         private static final int HANDSHAKE_TIMEOUT = 30;
 
         private final double perSecond;
-        private final long[] timeouts = new long[HANDSHAKE_TIMEOUT]; // SYNs without an answer, by second
+        // The number of unanswered SYNs in each of the last 30 seconds, as a ring buffer.
+        private final long[] timeouts = new long[HANDSHAKE_TIMEOUT];
         private Circuit circuit = Circuit.CLOSED;
         private int second;
         private double due;

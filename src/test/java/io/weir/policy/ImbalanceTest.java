@@ -35,21 +35,23 @@ class ImbalanceTest {
     }
 
     @Test
-    void a_rebalance_weights_targets_by_their_missing_connections_unless_the_proxy_uses_least_connections() {
+    void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
+        // A target's weight is the number of connections it lacks. With least connections, it keeps its normal weight.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
     }
 
     @Test
-    void the_resets_per_target_are_scaled_down_only_if_their_sum_exceeds_the_limit() {
+    void the_numbers_of_connections_to_reset_are_scaled_down_to_fit_the_limit() {
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.limited(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);
     }
 
     @Test
-    void during_a_rebalance_even_a_target_with_weight_zero_keeps_one_lookup_table_slot() {
+    void every_target_keeps_at_least_one_lookup_table_slot_during_a_rebalance() {
+        // Without a slot, the data path would treat a target with weight 0 as out of service.
         assertThat(Imbalance.slots(new int[] {0, 0, 333}, 4099)).containsExactly(1, 1, 4097);
     }
 

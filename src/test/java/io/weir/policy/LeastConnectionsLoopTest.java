@@ -60,11 +60,11 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * Returns how far the first target's share of the connections swings to each side of its ideal share. A new swing
-     * begins when the distance changes its sign and exceeds 0.1. Smaller distances are within the algorithm's
-     * precision.
+     * Returns the size of each swing of the first target's share of connections around its ideal share.
      *
-     * @param distances logit(share) - logit(ideal share) after each update, where logit(p) = ln(p / (1 - p))
+     * @param distances the distance from the ideal share after each update, as logit(share) - logit(ideal share), where
+     *     logit(p) = ln(p / (1 - p)). A new swing begins when the distance changes its sign and exceeds 0.1. Smaller
+     *     distances are within the algorithm's precision
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
@@ -84,7 +84,8 @@ class LeastConnectionsLoopTest {
     }
 
     @Test
-    void a_target_with_eight_times_the_connection_lifetime_ends_up_with_twice_the_open_connections() {
+    void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
+        // Connections to the first target live eight times as long. That target settles at twice as many connections.
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

@@ -52,7 +52,8 @@ class MaglevTest {
     }
 
     @Test
-    void targets_on_the_same_host_are_numbered_in_port_order_so_that_their_hash_keys_differ() {
+    void targets_on_the_same_host_get_different_hash_keys() {
+        // The targets of one host are numbered in port order.
         List<Endpoint> two =
                 List.of(Endpoint.of("10.0.0.1", 81), Endpoint.of("10.0.0.1", 80), Endpoint.of("fe80::1%a", 80));
         assertThat(Maglev.hosts(two)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");
@@ -95,7 +96,7 @@ class MaglevTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})
-    void a_weight_change_moves_close_to_the_minimum_number_of_slots(String change) {
+    void a_weight_change_causes_few_unnecessary_slot_moves(String change) {
         int[] before = numbers(change.split(" > ")[0]);
         int[] after = numbers(change.split(" > ")[1]);
         int[] old = Maglev.slots(Maglev.names(targets(before.length)), before, 16411);
@@ -113,7 +114,8 @@ class MaglevTest {
     }
 
     @Test
-    void maglev_table_sizes_are_primes_large_enough_for_the_target_with_the_lowest_weight() {
+    void the_maglev_table_size_is_a_prime_that_depends_on_the_weights() {
+        // The best size comes first. It gives enough slots even to the target with the lowest weight.
         assertThat(TableSize.choices(new int[] {100})).containsExactly(1);
         assertThat(TableSize.choices(new int[] {50, 30, 20})).containsExactly(4099, 1021, 251);
         assertThat(TableSize.choices(new int[] {1, 99}).getFirst()).isEqualTo(16411);

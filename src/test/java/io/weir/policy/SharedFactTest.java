@@ -128,7 +128,7 @@ class SharedFactTest {
             a manual open beats an automatic one     | 1 HELD 1  | 1 OPEN 2   | 1 HELD 1
             the later of two equal states wins      | 1 OPEN 1   | 1 OPEN 2   | 1 OPEN 2
             """)
-    void a_merge_of_circuit_breaker_states_prefers_the_newer_epoch_and_then_the_open_state(
+    void circuit_breaker_states_are_merged_by_their_order_of_precedence(
             String rule, String one, String other, String merged) {
         assertThat(SharedFact.merge(circuit(one), circuit(other))).isEqualTo(circuit(merged));
     }

@@ -42,7 +42,7 @@ class WeightSharesTest {
     }
 
     @Test
-    void rounded_weights_are_within_one_of_their_exact_share() {
+    void rounding_changes_each_weight_by_less_than_1() {
         everyGroup((candidates, effective) -> {
             double parts = effective.stream().mapToLong(Effective::parts).sum();
             int whole = effective.stream().mapToInt(Effective::weight).sum();

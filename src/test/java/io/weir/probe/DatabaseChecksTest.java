@@ -53,7 +53,7 @@ class DatabaseChecksTest {
     }
 
     @Test
-    void a_tcp_check_that_sends_a_PROXY_header_also_attempts_a_login_if_the_server_is_MySQL() throws Exception {
+    void a_tcp_check_attempts_a_MySQL_login_after_sending_a_PROXY_header() throws Exception {
         Proxy proxy = ConfigFile.parse("""
                 {:proxies [{:name "db" :listen {:port 3306} :default-target "10.0.0.1:3306" :proxy-protocol :v2}]}
                 """, "weir.edn").proxies().getFirst();
@@ -85,8 +85,9 @@ class DatabaseChecksTest {
             ''          | ''                         | 1053 | ''   | false
             :user "app" | ''                         | 1524 | ''   | false
             """)
-    void a_MySQL_check_without_a_user_passes_on_a_refused_login_but_fails_on_a_server_error(
+    void a_refused_login_passes_a_MySQL_check_if_no_user_is_configured(
             String keys, String methods, int error, String answerLengths, boolean passes) {
+        // A server error, such as 1040 (too many connections), still fails the check.
         List<String> lengths = new CopyOnWriteArrayList<>();
         try (FakeServer server = FakeServer.of((connection, _) -> {
             sendMysql(connection, 0, MYSQL_GREETING);
@@ -148,8 +149,9 @@ class DatabaseChecksTest {
             ''                         | E | 53300 | false | PostgreSQL: state 53300
             ''                         | E | 57P03 | false | PostgreSQL: state 57P03
             """)
-    void a_PostgreSQL_check_passes_despite_a_warning_or_denied_access_to_the_database(
+    void a_PostgreSQL_check_tolerates_harmless_notices_and_errors(
             String keys, String type, String state, boolean passes, String message) {
+        // For example, "access denied" (42501) is harmless if the check has no configured user or role.
         try (FakeServer server = FakeServer.of((connection, _) -> {
             DataInputStream in = new DataInputStream(connection.getInputStream());
             in.skipNBytes(in.readInt() - 4);

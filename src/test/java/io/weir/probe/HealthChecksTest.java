@@ -104,7 +104,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_link_local_target_on_a_missing_interface_fails_as_no_interface() {
+    void the_check_of_a_link_local_target_fails_if_its_interface_does_not_exist() {
         assertFailed(
                 checks.tcp(Endpoint.of("fe80::1%none0", 80), AMPLE),
                 CheckError.NO_INTERFACE,
@@ -230,7 +230,7 @@ class HealthChecksTest {
         "[2001:db8::9],    8443, [2001:db8::9],    2001:db8::9",
         "[2001:db8::9]:1,  8443, [2001:db8::9]:1,  2001:db8::9"
     })
-    void the_host_option_is_sent_verbatim_in_http_but_without_its_port_in_tls(
+    void a_port_in_the_host_option_appears_in_the_host_header_but_not_in_the_tls_name(
             String host, int port, String header, String peer) {
         Probe probe =
                 new Probe(Endpoint.of("10.0.0.1", port), check(Type.HTTPS, "/", Optional.of(host), Optional.empty()));

@@ -158,8 +158,9 @@ class HealthProberTest {
         "CONNECTION_REFUSED,NETWORK_UNREACHABLE,5",
         "NETWORK_UNREACHABLE,CONNECTION_REFUSED,5"
     })
-    void one_passed_check_makes_a_target_healthy_again_if_its_checks_failed_only_because_the_local_link_was_down(
+    void after_a_local_link_failure_one_passed_check_makes_a_target_healthy(
             CheckError first, CheckError second, int passedChecks) {
+        // If the target also refused a connection, it needs the usual five passed checks.
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 5, 2)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000);
         world.answer(TARGET, failed(first));
@@ -178,7 +179,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_check_that_began_before_the_link_returned_is_repeated_if_it_fails() {
+    void a_failed_check_is_repeated_if_the_link_came_back_during_the_check() {
         world.answer(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         world.answer(OTHER, failed(CheckError.CONNECTION_REFUSED));
         world.prober.setTargets(both(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);

@@ -193,7 +193,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_dns_answer_is_refused_while_its_addresses_would_exceed_the_memory_limit() {
+    void a_dns_answer_is_refused_until_there_is_enough_memory_for_its_addresses() {
         NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
         world.answers.put("db", new Answer(found("10.0.1.1", "10.0.1.2"), NO_V6));
         watch.setRoom(new AddressRoom(2_000, Map.of("web", 1_000L, "db", 1_000L)));

@@ -10,9 +10,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests which addresses of a host name are used after a series of DNS answers. In the test table, commas separate the
- * answers. Each address is written as its last byte, and {@code -} is an empty answer. An answer that starts with
- * address 0 is treated as the name's complete address list. Any other answer may list only some of the addresses.
+ * Tests which addresses of a host name are used after a series of DNS answers.
+ *
+ * <p>In the test table, each address is written as its last byte. For example, {@code 1 2, 2, -} means three answers:
+ * addresses 1 and 2, then only address 2, then no address. An answer may normally omit some of the name's addresses. To
+ * mark an answer as complete, the table starts it with the address 0.
  */
 class NamedAddressesTest {
 

@@ -31,13 +31,14 @@ class ProgramTest {
     }
 
     @Test
-    void blank_lines_before_the_error_message_are_skipped_and_megabytes_after_it_are_discarded() throws Exception {
+    void the_error_message_is_the_first_non_blank_line_of_output() throws Exception {
+        // The megabytes of output after that line are discarded.
         assertThat(run("printf '\\n\\r\\n  denied\\nsecond\\n'; head -c 5000000 /dev/zero; exit 3"))
                 .isEqualTo("exit code 3: denied");
     }
 
     @Test
-    void an_unfinished_line_is_reported_if_the_program_hangs() throws Exception {
+    void the_timeout_message_includes_an_unfinished_line_of_output() throws Exception {
         String awaitRead = "while read -t 0 </proc/$$/fd/1; do sleep 0.01; done";
         assertThat(run("printf connecting; " + awaitRead + "; touch stop; sleep 60"))
                 .isEqualTo("it did not end in time: connecting");

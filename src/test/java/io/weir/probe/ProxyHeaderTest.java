@@ -30,7 +30,7 @@ class ProxyHeaderTest {
 
     @ParameterizedTest
     @CsvSource({"127.0.0.1, 4, 11000c", "::1, 6, 210024"})
-    void a_health_check_sends_a_proxy_protocol_header_with_the_addresses_of_its_own_connection(
+    void a_health_check_puts_its_own_addresses_into_the_proxy_protocol_header(
             String address, int family, String kind) throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral(address));
                 HealthChecks checks = new HealthChecks()) {
@@ -72,7 +72,7 @@ class ProxyHeaderTest {
     }
 
     @Test
-    void a_targets_health_check_inherits_the_proxy_protocol_setting_from_the_proxy_level_check() {
+    void a_target_inherits_the_proxy_protocol_setting_of_its_health_check_from_its_proxy() {
         HealthCheck check = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:port 80} :health-check {:proxy-protocol false}
                             :default-target {:ip "10.0.0.1" :port 8080 :health-check {:expected-codes [200]}}}]}

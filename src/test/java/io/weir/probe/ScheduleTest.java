@@ -38,7 +38,7 @@ class ScheduleTest {
     }
 
     @Test
-    void new_tasks_start_within_a_second_and_their_later_runs_are_spread_over_the_interval() {
+    void new_tasks_first_run_within_a_second_and_then_spread_out_over_the_interval() {
         schedule.setTasks(many(1000, Duration.ofSeconds(10)), 0);
         List<Turn> turns = pass(0, 20_000);
 

@@ -169,7 +169,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_node_whose_target_list_differs_from_its_peers_checks_all_its_targets_itself() {
+    void a_node_checks_all_its_targets_itself_if_its_peers_have_different_targets() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             NodeId other = cluster.anyNode();

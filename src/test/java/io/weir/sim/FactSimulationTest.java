@@ -30,7 +30,7 @@ class FactSimulationTest {
 
     @Test
     @Tag("slow")
-    void all_nodes_agree_on_target_state_after_ten_thousand_random_fault_simulations() {
+    void all_nodes_agree_on_target_state_in_each_of_ten_thousand_fault_simulations() {
         int seeds = Integer.getInteger("sim.seeds", 10_000);
         LongAdder steps = new LongAdder();
         long began = System.nanoTime();
@@ -143,8 +143,8 @@ class FactSimulationTest {
             cluster.plan().flip(witness, target);
             cluster.world().run(5_000);
 
-            // Run for ten seconds. In that time, the circuit breaker opens repeatedly on the node that cannot reach the
-            // target.
+            // One node cannot reach the target, so its circuit breaker opens again and again. Check for ten seconds
+            // that all other nodes keep using the target, and that this one does not.
             for (int i = 0; i < 50; i++) {
                 cluster.world().run(200);
                 assertThat(cluster.nodes())

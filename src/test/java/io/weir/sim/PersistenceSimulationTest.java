@@ -64,7 +64,7 @@ class PersistenceSimulationTest {
     }
 
     @Test
-    void all_nodes_converge_on_each_clients_latest_server_and_expire_it_in_time() {
+    void all_nodes_eventually_agree_on_the_latest_server_of_each_client() {
         Seed.times(200, random -> {
             World world = new World(random, 500);
             for (int i = 2 + random.nextInt(3); i > 0; i--) {
@@ -92,6 +92,7 @@ class PersistenceSimulationTest {
                                 .as("%s on %s", key, id)
                                 .isEqualTo(server));
             }
+            // After the timeout, the entries must have expired on all nodes.
             world.run(TIMEOUT.toMillis());
             world.all()
                     .forEach(id -> assertThat(latest.keySet())

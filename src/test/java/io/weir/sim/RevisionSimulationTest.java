@@ -72,7 +72,7 @@ class RevisionSimulationTest {
         }
     }
 
-    /** A simulated node. It refuses any configuration that contains the node's name, so tests can cause refusals. */
+    /** A simulated node. To make a node refuse a configuration, a test puts the node's name into the configuration. */
     private static final class Node implements Process, Agreement.Peers, RevisionStore, Runner {
         private final Run run;
         private final Host host;
@@ -252,7 +252,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void all_nodes_keep_every_acknowledged_revision_and_no_refused_revision() {
+    void all_nodes_keep_every_acknowledged_revision_and_none_keeps_a_refused_one() {
         int[] seen = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);
@@ -307,7 +307,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void all_nodes_roll_back_a_config_change_that_is_not_confirmed_in_time_even_if_the_node_that_made_it_died() {
+    void all_nodes_roll_back_an_unconfirmed_change_even_if_the_proposing_node_died() {
         Run run = new Run(1, 3);
         run.node(0).propose("bad", 10);
         run.world.run(1_000);

@@ -56,7 +56,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_exchanges_missed_drains_with_its_peers_after_drain_sharing_is_turned_back_on() {
+    void a_drain_started_while_sharing_is_off_reaches_all_nodes_once_sharing_is_on() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.plan().share(TWO, true, true, false);

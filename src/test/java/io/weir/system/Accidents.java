@@ -190,8 +190,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     /**
      * Applies an unwanted configuration on one node, and rolls it back on another node with {@code undo}.
      *
-     * <p>{@code ROLLBACK_WITHOUT_DNS} tests a rollback to a configuration with a host name that no longer resolves. For
-     * that purpose, the unwanted change also removes the name from /etc/hosts.
+     * <p>With {@code ROLLBACK_WITHOUT_DNS}, the earlier configuration contains a host name. The unwanted change removes
+     * that name from /etc/hosts. So the rollback restores a name that no longer resolves.
      */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);

@@ -13,7 +13,7 @@ record Address(int net, int host) {
     /** The network of the servers, unless all hosts are on one switch. */
     static final int BACK = 2;
 
-    /** The network of the VIPs that BGP announces. */
+    /** The network of the source addresses for full NAT. BGP announces these addresses. */
     static final int ROUTED = 3;
 
     /** The network of the source addresses for full NAT, which BGP announces. */

@@ -133,8 +133,8 @@ final class Bgp implements Steering {
         long vips = scenario.services().stream()
                 .mapToLong(service -> service.families().size())
                 .sum();
-        // In each address family, a node announces the NAT source network. If a proxy uses full NAT, the node also
-        // announces its own source address.
+        // Count the routes to NAT source addresses that each node announces. Per address family, there is one route to
+        // the source network. If a proxy uses full NAT, there is a second route, to the node's own source address.
         boolean hasFullNat = scenario.services().stream().anyMatch(service -> service.has(Feature.FULL_NAT));
         long sources = scenario.has(Feature.SOURCE_NETWORKS) ? Family.values().length * (hasFullNat ? 2L : 1L) : 0;
         OPERATIONS_SUCCEED.await(CONVERGENCE, () -> {

@@ -14,8 +14,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Makes the servers' firewalls admit only health checks, until a node reports {@code connections_fail}. This happens
- * before the traffic begins, because a successful connection would delay the report by 30 seconds.
+ * Makes the servers' firewalls block everything but health checks, and waits until a node reports the problem {@code
+ * connections_fail}. This step runs before the test traffic starts, because one successful connection would delay the
+ * report by 30 seconds.
  */
 record ClosedFirewalls(Site site, Traffic traffic) {
 
@@ -48,9 +49,15 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     /**
-     * Weir sees no refusals in direct server return, and ignores them for a port range. A circuit breaker takes the
-     * servers out of service, so the node reports a different problem. The firewall must also distinguish clients from
-     * health checks, so the servers must be on other hosts, and the source address must not be the node's own.
+     * Whether this test can make a node report {@code connections_fail} for the service. It cannot in these cases:
+     *
+     * <ul>
+     *   <li>Direct server return: Weir does not see the servers' refusals.
+     *   <li>A port range: Weir ignores the refusals.
+     *   <li>A circuit breaker: it takes the servers out of service, so the node reports a different problem.
+     *   <li>The servers run on the nodes, or the NAT source address is the node's own: the firewall cannot tell clients
+     *       from health checks.
+     * </ul>
      */
     private static boolean isReportable(Service service) {
         return Stream.of(Feature.DSR, Feature.PORT_RANGE, Feature.CIRCUIT_BREAKER, Feature.SERVERS_ON_NODES)

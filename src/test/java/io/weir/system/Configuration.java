@@ -202,8 +202,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
                                 service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
-            // The circuit breaker counts two kinds of errors: a SYN retried because a server's backlog is full, and an
-            // RST from a server. Some test services cause these errors on purpose. They need a high threshold, or the
+            // Some test services fill a server's backlog or make it send RSTs on purpose. The circuit breaker counts
+            // the resulting SYN retries and the RSTs as errors. So these services need a high threshold, or the
             // breaker would take their healthy servers out of use.
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
@@ -263,9 +263,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // One file lists several servers, but the configuration must name the file only once. So emit
-                        // it for just one of the route's servers. Do not choose server 1 (REMOVED), because the filter
-                        // above may drop that server.
+                        // One target file lists several servers, but must appear in the configuration only once. So
+                        // only server 0 or 2 adds the file. Server 1 cannot, because SERVER_REMOVED omits that server.
                         ? Stream.of(target(
                                         service,
                                         proxy,

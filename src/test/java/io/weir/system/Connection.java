@@ -130,7 +130,10 @@ final class Connection {
     volatile double serverEnded = NEVER;
     volatile int bytesAfterFin;
 
-    /** Maps the number of each server to the source of the latest datagram that it got from this flow. */
+    /**
+     * For each server, the source address of the latest datagram that it received from this flow. The key is the
+     * server's index.
+     */
     final Map<Integer, InetSocketAddress> datagramSources = new ConcurrentHashMap<>();
 
     /**

@@ -102,7 +102,7 @@ final class Counts {
                 && connection.failure.isPresent();
     }
 
-    /** Whether a target may have connections that have ended without Weir's knowledge. */
+    /** Whether Weir may still count a connection to this target as open, because Weir did not see it end. */
     static boolean mayBeCounted(Site site, JsonNode row) {
         return site.history.connections().anyMatch(one -> belongsTo(one, row) && endedUnseen(one));
     }

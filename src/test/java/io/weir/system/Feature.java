@@ -133,8 +133,8 @@ enum Feature {
     ADDRESS_HOOK(Kind.NEWER_SITE);
 
     /**
-     * The kinds of features. NETWORK, SITE, NEWER_SITE, EVENT, NEWER_EVENT and ACCIDENT features apply to a whole
-     * scenario. The others apply to a single service.
+     * The kinds of features. These kinds apply to a whole scenario: NETWORK, SITE, NEWER_SITE, EVENT, NEWER_EVENT and
+     * ACCIDENT. The other kinds apply to a single service.
      */
     enum Kind {
         NETWORK,
@@ -234,8 +234,8 @@ enum Feature {
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
             // With SOURCE_NETWORKS, servers must not run on the nodes. Such a server sends its replies to the router,
-            // which may send them back to the same node. They then arrive on an unexpected interface, so Weir does not
-            // update the flow from them, and misses the server's FIN. See docs/full-nat.md.
+            // and the router may send them back to the same node. The replies then arrive on an unexpected interface.
+            // Weir does not update the flow from such replies, so it misses the server's FIN. See docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
@@ -251,7 +251,10 @@ enum Feature {
         };
     }
 
-    /** Whether this feature makes Weir refuse the connection. No feature may refuse all of a service's connections. */
+    /**
+     * Whether this feature makes Weir refuse the given connection. A feature may refuse only some of a service's
+     * connections, never all of them.
+     */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {
             case REJECT_NO_NAME -> plan.kind() != Connection.Kind.UDP && plan.opening() == Connection.Opening.PLAIN;

@@ -37,8 +37,8 @@ final class History {
         /** New connections may fail, or be lost without notice, because packets move to another node. */
         MOVING,
         /**
-         * The set of usable servers is changing. Clients with session persistence and UDP flows may change servers, and
-         * backup servers may be used.
+         * The set of usable servers is changing. UDP flows may move to another server, and so may clients with session
+         * persistence. Backup servers may be used.
          */
         POOL_CHANGES,
         /** Weir must block the connections to which this rule applies. */

@@ -83,9 +83,9 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // With NO_ADDRESS, the listener accepts connections to any address of the node, including the VIP. The VIP is
-        // then normally the NAT source address too. Just after a failover, a node may not have noticed yet that it
-        // holds the VIP, and use its own address instead.
+        // With NO_ADDRESS, the listener accepts connections to any address of the node, including the VIP. Weir then
+        // normally uses the VIP as the NAT source address. But just after a failover, a node may not know yet that it
+        // holds the VIP. So also allow the nodes' own addresses as the source.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -150,9 +150,9 @@ record Judge(History history) {
      * Whether a connection respects session persistence: it must reach the same server as the client's previous
      * connection, unless the pool of targets has changed.
      *
-     * <p>With BGP, several nodes are active, and replication between them takes up to {@code REPLICATION_SECONDS}. A
-     * node may therefore still use the server of an older connection. That is accepted if the older connection began at
-     * most {@code REPLICATION_SECONDS} before the previous one.
+     * <p>With BGP, several nodes are active, and replication between them takes up to {@code REPLICATION_SECONDS}.
+     * Suppose that a client opens connections A, B and C, in that order. If A began at most {@code REPLICATION_SECONDS}
+     * before B, then C may also reach A's server.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -194,8 +194,8 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the two connections may have different targets, because the set of targets changed. A change counts from
-     * the start of {@code before} until both connections have a target.
+     * Whether the two connections may have different targets. They may if the set of targets changed after {@code
+     * before} began, and before both connections had a target.
      *
      * <p>The earlier connection can get its target last. With SNI routing, a silent client gets a target only when the
      * wait for its TLS ClientHello times out.

@@ -23,10 +23,13 @@ class JudgeTest {
 
     private final History history = new History();
 
-    /** The same client connects twice, to different servers. The times are in seconds relative to a drain's start. */
+    /**
+     * The same client connects twice, to different servers. The first two parameters say when each connection is
+     * served, in seconds after a drain starts. A negative time is before the drain.
+     */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})
-    void a_client_that_switches_servers_is_a_persistence_violation_unless_a_drain_explains_the_switch(
+    void switching_servers_violates_persistence_unless_a_drain_causes_the_switch(
             double firstServed, double secondServed, boolean isViolation) {
         double drain = history.begin(Rule.POOL_CHANGES, _ -> true).from;
         connect(1, drain - 1.0, drain + firstServed, 1);

@@ -146,7 +146,7 @@ final class Network {
         return "02:00:00:00:%02x:%02x".formatted(address.net(), address.host());
     }
 
-    /** Returns the servers if {@code ofServers}, and otherwise the router and the client in the servers' network. */
+    /** Returns the servers if {@code ofServers} is true. Otherwise returns the router and {@link #neighbour}. */
     List<Host> neighbours(boolean ofServers) {
         return ofServers ? List.copyOf(servers) : List.of(router, neighbour);
     }

@@ -186,7 +186,7 @@ final class Node {
         processes.getLast().stop();
     }
 
-    /** Whether the node's ready file says "ready". keepalived lets a node hold the VIPs only if it does. */
+    /** Whether the node's ready file says "ready". keepalived gives the VIPs only to a node that is ready. */
     boolean mayHaveVips() {
         String name = pins().toString().substring(1).replace("/", "%2f");
         try {
@@ -244,7 +244,7 @@ final class Node {
             BufferedReader lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
             JsonNode last = JSON.missingNode();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                if (line.startsWith("data:") || line.startsWith("{")) { // the second form is an error response
+                if (line.startsWith("data:") || line.startsWith("{")) { // an error response is plain JSON
                     last = JSON.readTree(line.substring(line.indexOf('{')));
                     reader.accept(last);
                 }

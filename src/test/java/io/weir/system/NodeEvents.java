@@ -127,9 +127,10 @@ record NodeEvents(Site site, History history) {
     }
 
     /**
-     * Cuts one node off from the cluster until it declares a peer dead. If {@code twoMasters} is true, the VRRP backup
-     * takes the VIPs too, so that two nodes hold them (split brain). The test then flushes the neighbour tables of some
-     * hosts, so that they resolve the VIPs again.
+     * Cuts one node off from the cluster, and waits until that node declares a peer dead.
+     *
+     * <p>If {@code twoMasters} is true, the VRRP backup takes the VIPs too, so that two nodes hold them (split brain).
+     * The test then flushes the neighbour tables of some hosts, so that these hosts resolve the VIPs again.
      */
     void split(boolean twoMasters) {
         Node node = site.steering.active();

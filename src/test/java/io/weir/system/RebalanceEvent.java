@@ -34,14 +34,16 @@ final class RebalanceEvent {
     private static final int EXTRA = 24;
 
     /**
-     * With at least this many connections per node, a service is so unbalanced that Weir must reset some. With fewer,
-     * even a server without connections may count as balanced, because Weir tolerates a difference of one connection.
+     * The test closes all connections of one server. If the other servers keep at least this many connections per node,
+     * a rebalance must reset some of them. With fewer, Weir may consider the service balanced, because it tolerates a
+     * difference of one connection.
      */
     private static final int ENOUGH = 6;
 
     /**
-     * The maximum number of attempts per rebalance. Weir stops a rebalance when a handshake fails, and an earlier test
-     * event can cause such a failure. The background traffic can also change the shares during a rebalance.
+     * The maximum number of attempts to rebalance a proxy. An attempt can fail for two reasons. First, Weir stops a
+     * rebalance when a handshake fails, which an earlier step of the test can cause. Second, the background traffic can
+     * change the servers' connection counts during the rebalance.
      */
     private static final int TRIES = 10;
 
@@ -66,7 +68,7 @@ final class RebalanceEvent {
                 awaitPlanStatus(node, service, isRefused(service) ? 409 : 200);
             }
         }
-        // A service whose server 1 is a backup has only one server in use.
+        // Skip the services in which server 1 is a backup. They use only one server, so there is nothing to rebalance.
         List<Service> services = site.scenario.services().stream()
                 .filter(service -> !isRefused(service) && !service.isBackup(1))
                 .toList();
@@ -103,8 +105,8 @@ final class RebalanceEvent {
     }
 
     /**
-     * Waits until a request for the rebalance plan returns this HTTP status. The first requests may get another status,
-     * because a node refuses to rebalance while a circuit breaker is half-open.
+     * Requests the service's rebalance plan until the node answers with this HTTP status. Retries are needed because a
+     * node refuses the request for as long as a target's circuit breaker is half-open.
      */
     private static void awaitPlanStatus(Node node, Service service, int status) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
@@ -174,9 +176,9 @@ final class RebalanceEvent {
                 reset.add(one);
                 openLike(one.plan);
             }
-            // After the resets, the node waits until as many new connections have arrived. Some clients never come
-            // back, because they have finished or now use another node. Open connections in their place, so that the
-            // node does not wait until its timeout.
+            // After it resets N connections, the node waits for N new connections. Some clients never reconnect,
+            // because they have finished or now use another node. Open connections in their place, so that the node
+            // does not wait until its timeout.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
             if (isWaiting && !own.isEmpty() && added[0] < EXTRA) {
@@ -199,8 +201,9 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns this event's connections to a proxy that have been open on the VRRP master since the given time. With
-     * BGP, the list is empty, because the test does not know which node has a connection.
+     * Returns the connections that this event opened to the proxy before {@code time} and that are still open. With
+     * VRRP, they all pass through the master. With BGP, the test cannot tell which node carries which connection, so
+     * the list is empty.
      */
     private List<Connection> keptSince(double time, String proxy) {
         return extra.stream()

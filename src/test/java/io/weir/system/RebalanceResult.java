@@ -38,7 +38,8 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     private boolean hasCorrectStatus() {
-        // A rebalance ignores a pool without planned resets, although new connections may unbalance that pool.
+        // Check only the pools in which the rebalance planned to reset connections. The rebalance ignores the other
+        // pools, even if new connections unbalance them in the meantime.
         boolean reachedShares = pools().stream()
                 .filter(pool -> sum(pool.stream(), "planned") > 0)
                 .flatMap(List::stream)
@@ -69,7 +70,7 @@ record RebalanceResult(Configuration configuration, Service service, String prox
                                 <= target.path("planned").asInt());
     }
 
-    /** Whether the report's counts in {@code field} cover at least the given connections, for each server. */
+    /** Whether each server's reported count in {@code field} is at least its number of {@code connections}. */
     private boolean includes(List<Connection> connections, String field) {
         return Service.SERVERS.stream()
                 .allMatch(server -> sum(targets().filter(target -> server(target) == server), field)

@@ -36,7 +36,8 @@ record Scenario(
             Set<Feature> own = EnumSet.copyOf(features);
             choose(own, Kind.MODE, 1, random);
             choose(own, Kind.FAMILY, 1, random);
-            // Vary how many options a service gets. Some services need few, as one option can hide a bug in another.
+            // Vary how many options a service gets. Some services should get only a few options, because one option can
+            // hide a bug in another option.
             sprinkle(own, Kind.OPTION, random.nextDouble(0.1, 0.45), random);
             sprinkle(own, Kind.TRAFFIC, 0.6, random);
             services.add(new Service(number, own));
@@ -79,8 +80,8 @@ record Scenario(
 
     /**
      * Inserts random "accidents" between the events. An accident is a fault in a file or in a revision (a version of
-     * the cluster's shared configuration). Few scenarios use revisions, so the scenarios with revisions get more
-     * accidents.
+     * the cluster's shared configuration). Only a few scenarios use revisions. To make up for that, each of them gets
+     * more accidents.
      *
      * <p>Accidents have their own random generator and never add other features. Inserting them therefore does not
      * change the rest of the scenario.

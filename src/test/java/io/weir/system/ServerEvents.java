@@ -22,9 +22,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Disruptions that a test applies to backend servers, such as a crash or a drain. Each service has its own servers,
- * numbered from 0. A disruption hits the server with the number {@code server} in every service, and lasts until those
- * servers are back in use.
+ * Disrupts backend servers during a test, for example by a crash or a drain. Each service has its own servers, numbered
+ * from 0. A disruption lasts until the affected servers are back in use.
+ *
+ * @param server the number of the server to disrupt in every service
  */
 record ServerEvents(Site site, History history, int server) {
 
@@ -32,7 +33,9 @@ record ServerEvents(Site site, History history, int server) {
     private static final Duration DRAIN_TIME = Duration.ofSeconds(30);
 
     /**
-     * Makes the server fail. If {@code crashes} is false, the server only stops listening, like an overloaded database.
+     * Makes the server fail.
+     *
+     * @param crashes true to close all of the server's sockets; false to close only its listening sockets
      */
     void fail(boolean crashes) {
         history.log("server " + server + (crashes ? " dies" : " stops listening"));
@@ -40,8 +43,10 @@ record ServerEvents(Site site, History history, int server) {
         Predicate<Service> ends = service -> crashes || service.has(RESET_UNHEALTHY);
         Period changes = changes();
         Period ending = mayEnd(ends);
-        // A service without health checks keeps sending new connections to the failed server, so they may be refused
-        // unless they are retried. Connections that wait in the server's accept queue when it fails are always lost.
+        // New connections may be refused in three periods:
+        // - "down": until the server returns, if the service has no health check and no retry is possible.
+        // - "undetected": until the health checks notice the failure, if no retry is possible.
+        // - At the moment of the failure, in every service, because the server's accept queue is lost.
         Period down =
                 history.begin(Rule.MAY_BE_REFUSED, one -> !one.plan.service().has(HEALTH_CHECK) && !isRetried(one));
         Period undetected = history.begin(Rule.MAY_BE_REFUSED, one -> !isRetried(one));
@@ -68,9 +73,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs a second server that is not a backup, because retries never go to a backup on standby. The
-        // servers are numbered 0 to 2, with the backups last. So there are two non-backup servers exactly if server 1
-        // is not a backup.
+        // Retries never go to a backup on standby, so a retry needs two primary servers. Server 0 is always a primary.
+        // Backups have the highest numbers, so it is enough to check server 1.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

@@ -161,9 +161,10 @@ record Service(int number, Set<Feature> features) {
     /**
      * Whether the proxy's configuration lists NAT source addresses.
      *
-     * <p>The NAT source address must move to the other node in a failover. If all hosts are on one switch, a VIP
-     * normally serves that purpose. With CROSS_FAMILY, there may be no VIP of the targets' address family. The node
-     * would then use its host address, which does not move, so the configuration must list an address.
+     * <p>In a failover, the NAT source address must move to the other node. If all hosts are on one switch, Weir
+     * normally uses a VIP as the source address, and VIPs move. But with CROSS_FAMILY, all VIPs may be IPv4 while the
+     * targets are IPv6, or the reverse. Weir would then use the node's own address, which does not move. So in that
+     * case the configuration must list a source address.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

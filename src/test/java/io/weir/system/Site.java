@@ -97,7 +97,7 @@ final class Site {
         server(service, number).listen(host);
     }
 
-    /** Whether test clients that run on the same host as this node can currently connect to the VIPs. */
+    /** Whether the VIPs are currently reachable for test clients on this node's own host. */
     boolean isInService(Node node) {
         return inService.contains(node);
     }

@@ -155,7 +155,7 @@ class SystemScenariosTest {
         assertThat(Scenario.of(whole.seed()).keep(smallest.parts())).isEqualTo(smallest);
     }
 
-    /** Fakes a scenario run. It fails for each service that combines backup targets with a node power-off. */
+    /** Pretends to run a scenario. Reports a violation for each service that has both BACKUP and POWER_OFF. */
     private static Outcome trial(Scenario scenario) {
         List<Violation> violations = scenario.services().stream()
                 .filter(service -> service.has(Feature.BACKUP) && service.has(Feature.POWER_OFF))

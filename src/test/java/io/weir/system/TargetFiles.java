@@ -143,7 +143,10 @@ record TargetFiles(Site site) {
                 }));
     }
 
-    /** Waits until server 1, which {@link #changeAround} removes, is back in all its routes on every node. */
+    /**
+     * Waits until every node has server 1 in all its routes again. {@link #changeAround} removes that server
+     * temporarily.
+     */
     void awaitComplete() {
         for (Service service : services()) {
             long routes = service.has(Feature.SOURCE_ROUTE) ? service.families().size() : 0;

@@ -65,7 +65,10 @@ final class Traffic implements AutoCloseable {
         opener.join();
     }
 
-    /** Notes that the access list files now deny this client. Weir must still serve the other listed client. */
+    /**
+     * Notes that the access list files now deny this client. Two clients test the access lists, and Weir must still
+     * serve the other one.
+     */
     synchronized void expectBlocked(Address client) {
         blocked = Optional.of(client);
     }
@@ -105,8 +108,8 @@ final class Traffic implements AutoCloseable {
             clients.add(Address.DENIED_CLIENT);
         }
         Kind kind = any(brief);
-        // Open a TCP connection instead of a UDP flow two times out of three. A UDP flow counts towards its target's
-        // connection limit for seconds after its last datagram, so more UDP flows would exhaust that limit.
+        // Replace two out of three UDP flows with TCP connections. A UDP flow counts towards its target's connection
+        // limit for seconds after its last datagram, so too many UDP flows would exhaust the limit.
         boolean skips = kind == Kind.UDP && random.nextInt(3) > 0;
         open(plan(service, skips ? Kind.CLIENT_CLOSES : kind, any(clients)));
     }

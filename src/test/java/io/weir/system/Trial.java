@@ -72,8 +72,9 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while, during which no connection may fail. The test ignores failures in the last {@code
-     * History.LEAD_SECONDS} before a disruptive event, so the wait must be longer than that to check anything.
+     * Lets traffic run for a while. No connection may fail during this time. However, failures are excused during the
+     * last {@code History.LEAD_SECONDS} before a disruptive event. A shorter wait than that would therefore check
+     * nothing.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
@@ -108,7 +109,7 @@ final class Trial {
         history.log("the nodes are ready");
         List<Service> services = site.scenario.services();
         services.forEach(new Pools(site)::restore);
-        if (!site.scenario.releasedKeysOnly()) { // earlier releases do not report this problem
+        if (!site.scenario.releasedKeysOnly()) { // earlier releases do not report servers that refuse all clients
             new ClosedFirewalls(site, traffic).happen();
         }
         services.stream()

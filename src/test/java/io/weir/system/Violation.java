@@ -41,7 +41,7 @@ final class Violation extends RuntimeException {
         IDLE_CONNECTIONS_ARE_RESET,
         EXPLAIN_AGREES,
         NO_FALSE_OUTAGE,
-        /** A node reports a proxy whose connections all fail. */
+        /** If all connections of a proxy fail, a node reports an outage of that proxy. */
         OUTAGES_ARE_REPORTED,
         /** If a node refuses to reload or start because of a damaged file, its error message names that file. */
         REFUSALS_SAY_WHY,

@@ -45,7 +45,10 @@ final class CommandConnections {
 
     private static final class Handler extends URLStreamHandler {
 
-        /** Gives access to the JDK's own HTTP handler, because this URL is created before our handler is installed. */
+        /**
+         * A URL that still uses the JDK's own HTTP handler, because it is created before this handler is installed.
+         * {@link #withOriginalHandler} copies the JDK's handler from this URL.
+         */
         private final URL original;
 
         Handler() {

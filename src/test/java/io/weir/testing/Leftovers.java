@@ -50,7 +50,8 @@ public final class Leftovers {
         for (Path directory : List.of(BPF, FILES)) {
             children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
         }
-        // A node's files in /run/weir are named after its bpffs directory, whose name contains "name".
+        // Also remove the nodes' files in /run/weir. Their names include the name of the node's bpffs directory, so
+        // search for the given name anywhere in the file name.
         tree(RUN.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);

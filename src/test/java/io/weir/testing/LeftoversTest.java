@@ -18,7 +18,7 @@ class LeftoversTest {
     private static final long TIMEOUT_SECONDS = 30;
 
     @Test
-    void resources_of_a_killed_process_are_removed_and_those_of_a_running_process_are_kept() throws Exception {
+    void the_cleanup_removes_only_the_resources_of_dead_processes() throws Exception {
         Process maker = new ProcessBuilder("sleep", "600").start();
         String dead = PREFIX + "-" + maker.pid();
         String living = Leftovers.ownName(PREFIX);

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 class RunTest {
 
     @Test
-    void the_harmless_error_that_ip_link_prints_while_a_namespace_is_being_created_is_removed_from_its_output() {
+    void a_harmless_error_of_ip_link_is_removed_from_the_command_output() {
+        // "ip link" prints this error while another network namespace is still being created.
         String output = Run.command("unshare", "--mount", "--net", "sh", "-ec", """
                 mount -t tmpfs none /run
                 ip netns add peer

@@ -25,7 +25,10 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Discards the histograms of targets not in {@code present}. This frees them even if Prometheus never scrapes. */
+    /**
+     * Discards the histograms of all targets that are not in {@code present}. A Prometheus scrape does this too, but a
+     * node may never be scraped.
+     */
     public void keep(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }

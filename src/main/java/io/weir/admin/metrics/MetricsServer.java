@@ -23,7 +23,7 @@ public final class MetricsServer implements AutoCloseable {
 
     private static final int CONNECTIONS = 32;
 
-    /** One thread for each scrape in progress, and two for the sockets. Idle threads exit. */
+    /** One thread for each scrape in progress, plus Jetty's acceptor and selector threads. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
     /** A connection's timeout is extended as long as the server sends at least this many bytes per timeout period. */

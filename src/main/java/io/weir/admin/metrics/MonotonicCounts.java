@@ -48,8 +48,10 @@ final class MonotonicCounts<K, S> {
 
         /**
          * Whether this target or proxy was ever in the configuration. False for a target that was only discovered from
-         * a file or an SRV record. The flag is never cleared: a removed target stays in the metrics while it has
-         * connections, and would otherwise look like a discovered one.
+         * a file or an SRV record.
+         *
+         * <p>The flag is never cleared. A target that is removed from the configuration stays in the metrics until its
+         * connections end. During that time, it must not be mistaken for a discovered target.
          */
         private boolean wasConfigured;
 

@@ -74,8 +74,8 @@ final class TrafficMetrics {
     }
 
     /**
-     * Returns a test for whether a target is listed in the configuration, rather than discovered from a file or SRV
-     * records. If no proxy uses discovery, the test is always true, even for removed targets.
+     * Returns a predicate that is true for configured targets, and false for targets discovered from a file or SRV
+     * records. If no proxy uses discovery, the predicate accepts every target, even a removed one.
      */
     private static Predicate<Endpoint> configured(Snapshot snapshot) {
         if (snapshot.proxies().stream().noneMatch(status -> TargetSource.isUsedBy(status.proxy()))) {

@@ -156,7 +156,10 @@ final class Schemas {
         return reference(name);
     }
 
-    /** Returns a record's schema name. The suffix "View" is dropped if no predefined schema has the shorter name. */
+    /**
+     * Returns a record's schema name: "Foo" for {@code FooView}. If a predefined schema is already named "Foo", returns
+     * "FooView".
+     */
     private String name(Class<?> view) {
         String shown = view.getSimpleName().replaceFirst("View$", "");
         return written.containsKey(shown) ? view.getSimpleName() : shown;

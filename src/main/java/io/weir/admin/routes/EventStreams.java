@@ -135,7 +135,10 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Events that wait until all pending route changes are sent, so that an event never precedes its cause. */
+        /**
+         * Events that are held back until all pending route changes are sent. A route change can cause such an event,
+         * and the client must see the change first.
+         */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {

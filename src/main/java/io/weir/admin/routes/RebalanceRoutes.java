@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 /**
  * HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request.
  *
- * <p>During a rebalance, new connections are directed to the underloaded targets. If the caller stops reading the
- * response but does not disconnect, this can continue for 30 s.
+ * <p>During a rebalance, new connections go to the underloaded targets. A caller may stop reading the response without
+ * disconnecting. New connections then keep going to those targets until the request times out after 30 s.
  */
 record RebalanceRoutes(ManagedNode node, EventStreams events) {
 

@@ -24,9 +24,10 @@ public record RevisionRoutes(ManagedNode node) {
     private static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. The last two both
-     *     mean that the revision was discarded after a network partition. A {@code lost} revision needs an operator's
-     *     attention. An {@code aside} revision does not, for example because an operator has acknowledged the loss
+     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. A revision is
+     *     {@code lost} if it was discarded after a network partition and needs an operator's attention. It is
+     *     {@code aside} if it was discarded in this way but needs no attention, for example because an operator has
+     *     acknowledged the loss
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -174,7 +175,8 @@ public record RevisionRoutes(ManagedNode node) {
      * use an invitation to obtain the cluster's keys.
      */
     private InvitationView invite() {
-        of(node); // throws unless :revisions is on; only that setting lets the API reveal the cluster's keys
+        // The API may reveal the cluster's keys only if the setting :revisions is on. This call throws if it is off.
+        of(node);
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 public record RouteResponse(int status, Object body, Map<String, String> headers, Optional<String> subject) {
 
-    /** A streamed body, which ends when this method returns. */
+    /** A streamed response body. The body ends when {@link #write} returns. */
     @FunctionalInterface
     public interface Stream {
         void write(HttpServletResponse response);

@@ -58,7 +58,8 @@ final class ApiKeys {
             }
             return text;
         } catch (NoSuchFileException missing) {
-            // Omit the cause: its message contains the path, and the user may have put the secret key there by mistake.
+            // Omit the cause, because its message contains the path. The user may have configured the secret key
+            // itself as the path by mistake.
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);

@@ -25,9 +25,11 @@ import java.util.stream.Collectors;
  * @param proxy the proxy's name; null if there is none or it was removed
  * @param state the new state
  * @param detail human-readable details; may be empty
- * @param route the server name or source of the changed route; null for other kinds
+ * @param route the route that changed: the server name of an SNI route, or the source of a source route. Null if the
+ *     event is not a route change
  * @param nodeName the display name of the node that a {@code cluster} event is about; otherwise null
- * @param nodeDetail the {@code detail} of a {@code cluster} event without the node's id; null if nothing remains
+ * @param nodeDetail the details of a {@code cluster} event. Unlike {@code detail}, this text does not start with the
+ *     node's id. Null if there are no details
  */
 public record EventView(
         String kind,

@@ -13,7 +13,8 @@ import java.util.Optional;
 
 /**
  * Writes a record as Jackson's default serializer does, but without reflection, which is slow without the C2 compiler.
- * Use it for a record that a response has once per target, and add the record to {@code RowSerializerTest}.
+ * Use this class if a response contains one such record per target. Then also add the record type to {@code
+ * RowSerializerTest}.
  */
 public abstract class RowSerializer<T extends Record> extends JsonSerializer<T> {
 
@@ -39,7 +40,7 @@ public abstract class RowSerializer<T extends Record> extends JsonSerializer<T> 
         json.writeEndObject();
     }
 
-    /** Does not use a switch on types, because that is also slow without C2. */
+    /** Uses instanceof instead of a switch on types, because such a switch is slow without the C2 compiler. */
     private static void write(Object value, JsonGenerator json, SerializerProvider provider) throws IOException {
         if (value instanceof String text) {
             json.writeString(text);

@@ -12,7 +12,12 @@ public final class FileArgument {
     @Parameters(index = "0", arity = "0..1", paramLabel = "FILE", description = "Configuration file, as with -c")
     private @Nullable Path file;
 
-    /** Returns the file given as a positional argument or with -c ({@code option}). Throws if they conflict. */
+    /**
+     * Returns the configuration file, which is given either as a positional argument or with -c. Throws if the two name
+     * different files.
+     *
+     * @param option the value of -c
+     */
     public Optional<Path> or(@Nullable Path option) {
         refuseIf(
                 file != null && option != null && !file.equals(option),

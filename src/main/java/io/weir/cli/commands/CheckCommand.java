@@ -56,9 +56,9 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // The package's install script looks for the words "no proxy" in this output, so ConfigurationSummary must
-            // keep them. If the script finds them while a data path is attached, it does not start the service.
-            // Starting with an empty configuration would remove the proxies that are serving traffic.
+            // ConfigurationSummary must print "no proxy" for a configuration without proxies, because the package's
+            // install script searches this output for those words. The script will not start the service with such a
+            // configuration while a data path is attached. That would remove the proxies that are serving traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

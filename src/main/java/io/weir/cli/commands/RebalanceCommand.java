@@ -107,7 +107,7 @@ final class RebalanceCommand extends NodeCommand {
             try {
                 Runtime.getRuntime().removeShutdownHook(interrupted);
             } catch (IllegalStateException exiting) {
-                // The hook is already running.
+                // The JVM is shutting down, so the shutdown hook is already running and cannot be removed.
             }
         }
     }

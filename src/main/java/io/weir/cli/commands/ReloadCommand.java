@@ -46,9 +46,10 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, or else with SIGHUP, which needs no credentials. The fallback is needed because
-     * the CLI reads its API key and certificate from the edited configuration file. After the edit, these may be
-     * missing, or not yet known to the node.
+     * Reloads through the admin API. Falls back to SIGHUP, which needs no credentials.
+     *
+     * <p>The CLI reads its API key and certificate from the configuration file, which the user has just edited. The
+     * edit may have removed them, or replaced them with ones that the node does not know yet.
      */
     private List<Change> reload() {
         try {

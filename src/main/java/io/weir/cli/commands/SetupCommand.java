@@ -306,8 +306,9 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Builds the setup for a host that joins a cluster, from the {@code weir setup} options that the inviting node
-     * sent. Returns empty for a third VRRP node, because Weir can generate keepalived's configuration only for two.
+     * Builds the setup for a host that joins a cluster. {@code options} are the {@code weir setup} options that the
+     * inviting node sent. Returns empty if the cluster uses VRRP and already has two nodes, because Weir generates
+     * keepalived's configuration only for a pair of nodes.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();

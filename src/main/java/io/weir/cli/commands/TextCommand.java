@@ -55,8 +55,8 @@ abstract class TextCommand extends NodeCommand {
     /**
      * Returns the text of a backup: a revision's configuration, followed by its allow and deny lists.
      *
-     * <p>The CLI prints control characters as escape sequences, which are not valid between EDN tokens. So control
-     * characters in those places are replaced with spaces.
+     * <p>Control characters between EDN tokens are replaced with spaces. Otherwise the CLI would print them as escape
+     * sequences, and the backup would not be valid EDN.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

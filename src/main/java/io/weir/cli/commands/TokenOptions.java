@@ -68,7 +68,7 @@ final class TokenOptions {
             if (next < 0 || (next == '\n' && TOKEN.matcher(text).find())) {
                 break;
             }
-            if (next != 0) { // dropping NUL bytes converts a UTF-16 token to ASCII
+            if (next != 0) { // the input may be UTF-16; without its NUL bytes, the token is ASCII
                 text.append((char) next);
             }
         }

@@ -92,7 +92,10 @@ final class TopCommand extends NodeCommand {
         }
     }
 
-    /** @param withTargets whether the targets' health is needed; the first sample only provides the starting counts */
+    /**
+     * @param withTargets whether to fetch the targets' health too. The first sample does not need it, because that
+     *     sample only provides the starting counts
+     */
     private Sample sample(NodeClient node, boolean withTargets) {
         Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
         Supplier<List<TargetRow>> targets = withTargets ? node.getAsync("health", TargetRow::parse) : List::of;

@@ -155,10 +155,10 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return forwards a packet without changing its addresses, so print the chosen target instead. Do
-        // not print a target for these packets, which also look unchanged:
-        // - A packet that Weir has fragmented, because only its fragments are translated.
-        // - An ICMP error, because it may be going to the client.
+        // Direct server return does not change a packet's addresses, so print the chosen target instead of the new
+        // addresses. Two other kinds of packets also have unchanged addresses, but no target is printed for them:
+        // - A packet that Weir has fragmented. Weir translates the fragments, not the original packet.
+        // - An ICMP error. It may be going to the client, not to the target.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.reason().equals(Optional.of("fragmented"))

@@ -27,8 +27,10 @@ final class UsageProblem {
     }
 
     /**
-     * @param otherErrors the other errors in the command line. If an argument is missing and an option is unknown, the
-     *     unknown option is reported
+     * Describes the error. If the command line has both a missing argument and an unknown option, describes the unknown
+     * option.
+     *
+     * @param otherErrors the other errors in the command line
      */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         return switch (exception) {

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
  *
  * @param configured the address and port as configured, which identify the target in the admin API
  * @param endpoint the address and port to which {@code weir doctor} connects from this host's own address
- * @param forClients the address and port that get the clients' connections. This differs from {@code endpoint} only for
- *     a target without a port, whose health check has a separate port.
+ * @param forClients the address and port that get the clients' connections. Normally this equals {@code endpoint}. It
+ *     differs only if the target has no configured port but its health check has one.
  */
 record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Proxy proxy) {
 
@@ -40,7 +40,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
                 .toList();
     }
 
-    /** Returns the targets that are configured by IP address. A shared target occurs once for each use. */
+    /** Returns the targets that are configured by IP address. A target that is configured twice is returned twice. */
     static Stream<Backend> ofEachProxy(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(proxy -> proxy.targets().flatMap(target -> of(target, proxy, desired.settings())));

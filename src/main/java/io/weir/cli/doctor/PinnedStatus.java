@@ -129,7 +129,10 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** Rebuilds the port ranges, which the BPF map splits into blocks. Each range gets the key of its first block. */
+    /**
+     * Rebuilds the listeners' port ranges. The BPF map stores one range as several blocks of ports, so this method
+     * merges adjacent blocks. In the result, a range is stored under the key of its first block.
+     */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();

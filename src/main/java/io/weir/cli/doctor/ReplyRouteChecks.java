@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks that BGP announces source NAT prefixes only to routers on the interface that leads to the targets. */
+/**
+ * Checks to which routers BGP announces the source NAT prefixes. The targets' replies arrive through these routers, so
+ * each router must be on the interface that leads to the targets.
+ */
 record ReplyRouteChecks(Desired desired, Network network) {
 
     List<Finding> examine() {

@@ -48,7 +48,7 @@ final class RouteChecks {
      */
     private record Trial(Backend backend, String via, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
-    /** @param unreachable receives each backend that is reported because its MAC address is unresolved */
+    /** @param unreachable called for each backend that does not answer ARP or neighbour discovery */
     RouteChecks(Network network, Vrrp vrrp, boolean hasPeers, Consumer<Endpoint> unreachable) {
         this.network = network;
         this.addresses = network.addresses();
@@ -142,9 +142,9 @@ final class RouteChecks {
     }
 
     /**
-     * Whether the backend's reply returned through this host in a way that lets Weir translate it. The interface that
-     * leads to the backend always qualifies. Other interfaces qualify unless the proxy listens on them, because Weir
-     * does not translate replies that arrive there.
+     * Whether the backend's reply arrived on an interface where Weir translates replies. Weir always translates them on
+     * the interface that leads to the backend. On any other interface, Weir translates them only if the proxy does not
+     * listen there.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         return arrivedOn.contains(trial.via())

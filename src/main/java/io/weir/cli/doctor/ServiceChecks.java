@@ -84,7 +84,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // Skip keepalived's notify FIFO if it exists already, because it may then belong to keepalived.
+        // If keepalived's notify FIFO already exists, keepalived may own it. So check the FIFO only if it is missing.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 

@@ -25,12 +25,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Connects to backends from the source addresses of full NAT, as clients do. Health checks come from the host's own
- * address, so they pass even if a backend's firewall blocks all clients.
+ * Tests that backends accept connections from the source addresses of full NAT. All client traffic reaches a backend
+ * from those addresses. Health checks come from the host's own address instead, so they pass even if the backend's
+ * firewall blocks all client traffic.
  */
 final class SourceAddressChecks {
 
-    /** How often to ask the kernel for a local port, until it offers a port that no listener has. */
+    /** The maximum number of attempts to get a local port that is not also the port of a Weir listener. */
     private static final int PORT_ATTEMPTS = 32;
 
     private final Desired desired;
@@ -55,7 +56,7 @@ final class SourceAddressChecks {
                 Optional<String> refusal = tested.add(List.of(source, target)) && receivesReplies(source)
                         ? refusal(source, target)
                         : Optional.empty();
-                // If this host's own address fails too, then the port is closed, and the source address is no cause.
+                // Blame the source address only if the backend accepts a connection from this host's own address.
                 if (refusal.isPresent() && Reachability.of(target).isEmpty()) {
                     return Optional.of(problem(new Backend(backend.configured(), target, target, backend.proxy())
                             + " accepts connections from this host, but not from the source address " + source + " ("
@@ -68,8 +69,9 @@ final class SourceAddressChecks {
     }
 
     /**
-     * Whether replies to this address can arrive. They cannot before the address hook has moved the address, or while
-     * an IPv6 address is tentative: the kernel adds its local route only after duplicate address detection.
+     * Whether replies to this source address can reach this host. The address needs a local route, which an IPv6
+     * address gets only after duplicate address detection. If an address hook is configured, the hook must also have
+     * moved the address to this host.
      */
     private boolean receivesReplies(IpAddress source) {
         try (RoutingTable routes = new RoutingTable()) {
@@ -96,7 +98,7 @@ final class SourceAddressChecks {
         return Optional.empty();
     }
 
-    /** Whether the data path would take a reply to this address and port for a client's packet. */
+    /** Whether Weir listens on this address and port. If so, it would mistake a backend's reply for client traffic. */
     private boolean hasListener(IpAddress address, int port) {
         return desired.proxies().stream()
                 .map(Proxy::listen)

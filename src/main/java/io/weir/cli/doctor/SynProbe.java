@@ -37,8 +37,9 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. A reply to a probe that
-     * this host has source-NATed does not count, because it does not test the backend's route to the client.
+     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. If this host has applied
+     * source NAT to the probe, the reply does not match. That is intended: such a reply says nothing about the
+     * backend's route to the client.
      */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)

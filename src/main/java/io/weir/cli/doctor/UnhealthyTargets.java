@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reports the targets that fail the running node's health checks. Such a target may still accept connections. */
+/**
+ * Reports the targets that fail the running node's health checks. A target can fail its check even though its port is
+ * open.
+ */
 final class UnhealthyTargets {
 
     private static final int MAX_LISTED = 10;
@@ -48,7 +51,10 @@ final class UnhealthyTargets {
         return findings;
     }
 
-    /** Always a warning: other targets take over, and DataPathChecks reports a pool that serves nobody. */
+    /**
+     * An unhealthy target is only a warning, because other targets take over. If a pool has no usable target left,
+     * DataPathChecks reports that separately.
+     */
     private static Finding finding(String proxy, TargetHealthView target) {
         return warning("the backend " + target.targetId() + " of " + proxy + " fails its health check ("
                 + target.lastError() + "): fix the backend, or correct its :health-check");

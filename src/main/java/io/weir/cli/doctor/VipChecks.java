@@ -41,7 +41,9 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** How many times to poll for an ARP reply: long enough for the kernel to resend its ARP request once. */
+    /**
+     * How many times to poll for an ARP reply. The polls last long enough for the kernel to resend its request once.
+     */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -60,8 +62,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                // Check that systemd-networkd will not remove the VIP. Skip this if keepalived is configured (it has a
-                // notify FIFO), because the checks of keepalived's addresses already include it.
+                // Check that systemd-networkd will not remove the VIP. Skip this if a keepalived notify FIFO is
+                // configured, because the keepalived checks then run the same check.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);

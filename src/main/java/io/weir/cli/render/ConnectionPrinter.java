@@ -99,7 +99,10 @@ public final class ConnectionPrinter {
         return !out.checkError();
     }
 
-    /** Prints connections as JSON, including any fields of a newer node. Returns false if the output is closed. */
+    /**
+     * Prints connections as JSON. A node with a newer Weir version may send unknown fields, which are printed too.
+     * Returns false if the output is closed.
+     */
     public boolean printJson(Iterable<?> rows) {
         StringBuilder text = new StringBuilder();
         rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));

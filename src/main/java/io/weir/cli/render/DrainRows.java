@@ -28,7 +28,10 @@ public final class DrainRows {
         }
     }
 
-    /** Describes how many connections remain (the maximum over these drains), and which peers are still counting. */
+    /**
+     * Describes how many connections remain, using the highest count among these drains. Also names the peers that have
+     * not counted their connections yet.
+     */
     public static String remaining(List<DrainView> drains) {
         long remaining =
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);

@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 /** One target of a proxy or route, with its health. */
 public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health) {
 
-    /** Identifies a target's counters. It overrides equals and hashCode, because a record's own are slow to link. */
+    /**
+     * Identifies a target's counters. It overrides equals and hashCode, because the versions that Java generates for a
+     * record are slow on their first call.
+     */
     record Key(String proxyName, String targetId) {
         @Override
         public boolean equals(Object other) {

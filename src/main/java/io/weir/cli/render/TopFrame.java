@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  */
 public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTargetPerSec) {
 
-    /** The number of lines that are not target rows: the page header, the table heading, and the hidden row count. */
+    /** The lines of a page besides the target rows: 3 header lines, the table heading, and the line "and N more". */
     private static final int OTHER_LINES = 5;
 
     /** Computes the rates between two readings. A target gets one row per proxy, even if several routes use it. */

@@ -55,7 +55,7 @@ public final class TrafficCounters {
         return nanos;
     }
 
-    /** Nodes of earlier versions send no failures. */
+    /** Returns the counts of failed connections. The list is empty if the node's version is too old to send them. */
     List<FailureView> failures() {
         return failures;
     }

@@ -31,7 +31,10 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Plans to empty all existing drop-ins, so that the addresses of an earlier setup do not remain in them. */
+    /**
+     * Starts with an empty replacement for each drop-in that an earlier setup wrote for an interface. Writing the
+     * replacements removes the addresses of that setup.
+     */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -49,7 +52,8 @@ final class NetworkdDropIns {
                 .results()
                 .map(match -> match.group(1))
                 .distinct()
-                // "static" is not enough: systemd 252 would still remove IPv6 VIPs, which keepalived marks deprecated.
+                // KeepConfiguration=static is not enough. With it, systemd 252 still removes IPv6 VIPs, because
+                // keepalived marks them as deprecated.
                 .forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
     }
 

@@ -186,7 +186,10 @@ public final class SetupFiles {
         }
     }
 
-    /** The master announces its source addresses by ARP, which would cut off a backend that has the same address. */
+    /**
+     * Returns an error message for each source NAT address that is also a backend's address. The VRRP master announces
+     * its source addresses by ARP, so that backend would become unreachable.
+     */
     private Stream<String> sourcesOfBackends(Desired desired) {
         return desired.proxies().stream()
                 .filter(_ -> replacedProgram.isPresent() && keys.isEmpty())
@@ -201,8 +204,8 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // Skip the host checks if this host joins a cluster, in which case "keys" is present. The host will then run
-        // the cluster's configuration, which may differ from this file.
+        // If "keys" is present, this host is joining a cluster. It will run the cluster's configuration, which may
+        // differ from this file. So do not check this file against the host in that case.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }

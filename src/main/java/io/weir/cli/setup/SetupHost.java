@@ -67,7 +67,10 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** A cached neighbour entry is not enough, because the address may be a VIP that no host has any more. */
+    /**
+     * Whether a host answers for this address right now. The neighbour cache alone cannot tell, because it may still
+     * list a VIP that no host has any more.
+     */
     @Override
     public boolean isAnswered(IpAddress address, String interfaceName) {
         int index = NetworkInterfaces.index(interfaceName).orElse(0);
@@ -78,7 +81,8 @@ public final class SetupHost implements Network {
             Optional<Neighbours.Entry> cached = entry.get();
             if (cached.filter(one -> one.isFixed() || one.isManaged() || one.isLearned())
                     .isPresent()) {
-                return cached.get().confirmed().isPresent(); // a probe would make it an ordinary entry
+                // Do not probe this entry, because a probe would turn it into an ordinary dynamic entry.
+                return cached.get().confirmed().isPresent();
             }
             if (cached.filter(one -> !one.isUnresolved()).isPresent()) {
                 neighbours.probe(index, address.bytes(), cached.get().protocol());

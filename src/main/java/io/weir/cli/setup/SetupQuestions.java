@@ -38,8 +38,10 @@ public final class SetupQuestions {
     private final Map<Part, List<String>> answers = new EnumMap<>(Part.class);
 
     /**
-     * A prompt of {@code weir setup} and its equivalent command-line option. {@code defaults} applies if the user gives
-     * neither. {@code parser} validates one value, and throws if it is invalid.
+     * A prompt of {@code weir setup} and its equivalent command-line option.
+     *
+     * @param defaults the values to use if the user gives no option and no answer
+     * @param parser validates one value, and throws if it is invalid
      */
     private record Question(
             String option, String text, List<String> defaults, boolean takesSeveral, Consumer<String> parser) {
@@ -218,7 +220,10 @@ public final class SetupQuestions {
         }
     }
 
-    /** Creates the error for EOF on stdin. If no prompt was answered, it names the missing command-line option. */
+    /**
+     * Creates the error for EOF on stdin. If the user has answered no prompt, the error names the missing command-line
+     * option.
+     */
     private CommandFailure unanswered(Question question) {
         Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
         return CommandFailure.usage("nothing was set up: "

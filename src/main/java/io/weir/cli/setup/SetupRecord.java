@@ -28,7 +28,10 @@ final class SetupRecord {
 
     private static final String HEADER = "weir-setup 1";
 
-    /** The only files that {@code --undo} may touch. It runs as root, so a forged record must not name other files. */
+    /**
+     * The only files that {@code --undo} may touch. The command runs as root, so this list limits the harm that a
+     * forged setup record could do.
+     */
     private static final String FILES =
             "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|(?:bird/)?bird\\.conf|"
                     + NetworkdDropIns.PATHS + ")";

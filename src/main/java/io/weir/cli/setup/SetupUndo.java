@@ -60,8 +60,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Finds the stored state that the restored configuration does not use. If that configuration is invalid, only the
-     * VRRP roles can be stale.
+     * Finds the stored state that the restored configuration does not use. If that configuration is invalid, its needs
+     * are unknown. All state is then kept, except possibly the VRRP roles.
      */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");
@@ -78,7 +78,9 @@ public final class SetupUndo {
                 stale.addAll(files.services());
             }
         });
-        if (record.copies().containsKey(fileOf("keepalived"))) { // keepalived reports its roles again when it starts
+        // If the undo restores keepalived.conf, discard the stored VRRP roles. keepalived reports them again when it
+        // starts.
+        if (record.copies().containsKey(fileOf("keepalived"))) {
             stale.add(files.roles());
         }
         return stale;
@@ -156,7 +158,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // weir-ready also succeeds on a node without proxies, so keepalived would keep VIPs that nothing serves.
+        // keepalived takes the VIPs if its check script "weir-ready" succeeds. That script succeeds even if Weir has no
+        // proxies. So after the undo, this host could hold VIPs that nothing serves.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."

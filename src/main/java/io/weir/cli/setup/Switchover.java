@@ -81,7 +81,8 @@ public final class Switchover {
                         vrrp.filter(file -> file.addresses().contains(source)).isEmpty())
                 .filter(network::isTaken)
                 .toList();
-        // A peer that already runs Weir has the pair's source address while it is the master.
+        // Refuse an address that another host has, unless the peer already runs Weir. Such a peer rightly has the
+        // pair's source address while it is the master.
         if (!taken.isEmpty()
                 && peer.filter(other ->
                                 network.accepts(new Endpoint(other, Optional.empty(), Cluster.DEFAULT.bindPort())))
@@ -96,7 +97,8 @@ public final class Switchover {
     /**
      * Creates Weir's files from the old load balancer's configuration. With a peer, they also set up a cluster.
      *
-     * @param sources the default source addresses for full NAT. A host that joins gets them with the other settings
+     * @param sources the default source addresses for full NAT. They are written to the settings, so a host that later
+     *     joins the cluster gets the same addresses
      */
     public SetupFiles files(Optional<IpAddress> peer, boolean isShared, List<IpAddress> sources) {
         Map<String, String> settings = new LinkedHashMap<>();
@@ -128,8 +130,10 @@ public final class Switchover {
                         .orElse(List.of()));
     }
 
-    /** Refuses a source address that neither keepalived nor its {@code weir-vips} script can move with the VIPs.
-     * A single host without keepalived may use any address that it has. */
+    /**
+     * Checks that a source address can move with the VIPs in a failover. Either keepalived or its {@code weir-vips}
+     * script must be able to move it. A single host without keepalived may use any of its own addresses.
+     */
     private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
         if (vrrp.map(file -> file.addresses().contains(source))
                 .orElseGet(() -> peer.isEmpty() && network.holds(source))) {
@@ -153,8 +157,10 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's static addresses: all except keepalived's VIPs and this node's cluster address. A static
-     * address is unsafe as a VIP, because the {@code weir-vips} script would add it on the peer too.
+     * Returns this host's static addresses. keepalived's VIPs and this node's cluster address are left out.
+     *
+     * <p>A static address is unsafe as a VIP. keepalived's {@code weir-vips} script would add it on the peer too, so
+     * both hosts would have it.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());

@@ -23,8 +23,10 @@ final class CurrentDecisions {
     private CurrentDecisions() {}
 
     /**
-     * Lists this node's check results, open circuit breakers and drains, limited to the given kinds. A drain or an open
-     * circuit breaker is omitted if the cluster's shared state ({@code store}) already has it.
+     * Lists this node's check results, open circuit breakers and drains. Only the given {@code kinds} are included.
+     * Drains and open circuit breakers that the cluster already knows about are left out.
+     *
+     * @param store the cluster's shared state
      */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()

@@ -104,8 +104,9 @@ public final class DrainWait {
     }
 
     /**
-     * Handles a peer's clean shutdown. The peer may only be restarting, so other nodes wait for
-     * {@link Replication#ABSENCE} before they take over its flows. Drains must wait that much longer too.
+     * Handles a peer's clean shutdown. The peer may only be restarting, so the other nodes take over its flows only
+     * after the delay {@link Replication#ABSENCE}. This delay is therefore added to the time that a drain waits for the
+     * peer.
      */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);

@@ -138,10 +138,10 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // apply the overrides on this node too, after any older ones that are still queued
+        learned(facts); // also queue them for this node's engine, behind any older overrides
     }
 
-    /** Stores a target's state. Returns false if the target is not configured here and the store is full. */
+    /** Stores a target's state. Returns false if the limit for targets that are not configured here is reached. */
     private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
         return counters.count(store.put(key, fact, 0, clock.now())) != FactStore.Outcome.NO_ROOM;
     }
@@ -239,7 +239,7 @@ public final class FactExchange {
         drains.up(id);
     }
 
-    /** Removes a dead peer. The surviving nodes may overrule its health reports and take over its connections. */
+    /** Removes a dead peer. Its health reports are no longer trusted, and other nodes may take over its flows. */
     public void died(NodeId id, ClockReading clock) {
         drains.died(id, clock.now());
         gone(id);
@@ -270,8 +270,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // This node has resumed sharing its health check results. A peer ignores those results until it learns of
-            // the change. All peers know by now, so resend the failed checks.
+            // Health sharing was turned back on here. Peers ignored this node's check results until they learned of
+            // that. They have all learned of it by now, so send the failed checks again.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -300,7 +300,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame. Returns false if it is malformed. A sender that has not joined yet is ignored, and retries. */
+    /** Handles a frame. Returns false if it is malformed. Ignores nodes that have not joined yet; they will retry. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {
@@ -372,7 +372,9 @@ public final class FactExchange {
         return peers.isReady();
     }
 
-    /** Returns the peers with which no sync has finished since they joined, or since {@link #exchangeWithAll}. */
+    /**
+     * Returns the peers that have not finished a state sync yet. {@link #exchangeWithAll} starts a new sync for all.
+     */
     public Set<NodeId> unsynchronizedPeers() {
         return peers.unsynced();
     }

@@ -71,7 +71,7 @@ sealed interface FactFrame {
      */
     record Done(long checks) implements FactFrame {}
 
-    /** Reports the sender's own health check results for targets where they differ from the cluster-wide status. */
+    /** Reports the sender's own health check results. Includes only results that contradict the cluster's status. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     /** Reports how many connections the sending node still has to each drained target. */

@@ -43,7 +43,10 @@ final class HealthConflicts {
         this.trust = trust;
     }
 
-    /** At most once a second, returns a message for the peers that lists this node's conflicting check results. */
+    /**
+     * Returns a message that lists this node's conflicting check results, at most once a second. The message is meant
+     * for the peers.
+     */
     Optional<byte[]> tick(long now) {
         if (now < nextAt) {
             return Optional.empty();

@@ -138,7 +138,8 @@ final class HealthTrust {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
-                        // A slow check delays the next one, so round the timeout up to whole intervals.
+                        // A check can last until its timeout, and delays the next check. So the time between two checks
+                        // is at most the timeout, rounded up to whole intervals.
                         .multipliedBy(Math.ceilDiv(
                                 check.timeout().toMillis(),
                                 Math.max(1, check.interval().toMillis())))

@@ -58,8 +58,7 @@ final class LocalDecisions {
      * if there is nothing to send.
      *
      * @param current the target's current state in the cluster
-     * @param reportsHealthy applies only if the cluster has no health report for the target yet. A successful check is
-     *     then sent only if this is true
+     * @param reportsHealthy whether to send a successful check of a target that has no health report in the cluster yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -94,10 +93,9 @@ final class LocalDecisions {
     /**
      * Whether to send a check result to peers. A failure is sent unless this node has already reported the same error.
      *
-     * <p>A success is sent only if the cluster considers the target unhealthy. The failure may have been reported by an
-     * operator, or by a live node that still checks the target. In that case, this node must have seen the target
-     * recover: its own previous check must have failed. Otherwise a newly started node could overrule a live peer with
-     * its first check.
+     * <p>A success is sent only if the cluster considers the target unhealthy. A second condition applies if that
+     * status comes from an operator, or from a live node that still checks the target: this node's previous check must
+     * have failed. This keeps a newly started node from overruling a live peer with its first check.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,
@@ -156,8 +154,8 @@ final class LocalDecisions {
     /**
      * Converts a local change, such as a check result or a drain, to the target state to send to peers.
      *
-     * @param current the target's state in the cluster. The result gets a later timestamp, so that it replaces this
-     *     state
+     * @param current the target's state in the cluster. The new state gets a later timestamp, so that it replaces
+     *     {@code current}
      */
     SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
@@ -205,8 +203,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Returns the failed checks that this node must send again. A peer asks for that with a "healthy" report whose
-     * {@code upheld} is false.
+     * Returns this node's failed checks that must be sent to the peers again. This concerns each target that has a
+     * provisional "healthy" report in {@code facts}. A report is provisional if its {@code upheld} flag is false.
      */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();

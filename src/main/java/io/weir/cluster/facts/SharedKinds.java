@@ -8,8 +8,9 @@ import java.util.Set;
 /**
  * The kinds of target state (health, circuits, drains) that this node shares with its peers.
  *
- * <p>A reload can stop the sharing of a kind. This node then discards the state of that kind that came from peers. The
- * peers in turn stop using this node's check results, or stop waiting for its connections in a drain.
+ * <p>A reload can turn off sharing for one kind. This node then discards what its peers have reported for that kind. If
+ * health is no longer shared, the peers stop using this node's check results. If drains are no longer shared, the peers
+ * stop waiting for this node's connections during a drain.
  */
 final class SharedKinds {
 

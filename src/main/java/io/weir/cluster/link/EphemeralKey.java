@@ -46,8 +46,8 @@ final class EphemeralKey {
     /**
      * Computes the shared secret.
      *
-     * @throws RefusedLinkException if the peer's key is not below the prime, or is a point of small order, which would
-     *     make the secret zero
+     * @throws RefusedLinkException if the peer's public key is invalid. The key must be less than the curve's prime,
+     *     2^255 - 19. It must not be a point of small order, because the secret would then be zero
      */
     byte[] agree(byte[] other) throws RefusedLinkException {
         BigInteger coordinate = new BigInteger(1, reversed(other));

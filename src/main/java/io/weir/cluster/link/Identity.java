@@ -49,8 +49,8 @@ public record Identity(
         boolean holdsCrossFamily) {
 
     /**
-     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. A peer is
-     * represented here by the hash of its name, which {@link #mark} computes.
+     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. The two lists
+     * contain hashes of peer names; see {@link #mark}.
      *
      * @param isOut whether the node is unable to take a VIP
      * @param owners the peers whose connections are replicated on the node
@@ -61,8 +61,8 @@ public record Identity(
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
         /**
-         * The maximum number of peer hashes ("marks") in {@code owners}, and likewise in {@code incomplete}. The limit
-         * exists because older Weir versions do not accept a large identity.
+         * The maximum length of each of the lists {@code owners} and {@code incomplete}. Older Weir versions limit the
+         * size of the identity message, which contains both lists.
          */
         private static final int MAX_MARKS = 64;
 

@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The keys of a cluster. A node encrypts with the first of its keys that the peer also has, and accepts any of them.
+ * The keys of a cluster. When node A connects to node B, they use the first key in A's keyring that B also has. The
+ * order of B's keys does not matter.
  *
  * <p>The file has one 32-byte key per line, written as 44 characters of Base64 (standard or URL-safe) or as 64
  * hexadecimal digits. Blank lines and text after {@code #} are ignored. {@code openssl rand -base64 32} makes a key.

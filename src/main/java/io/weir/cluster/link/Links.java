@@ -161,8 +161,9 @@ public final class Links implements AutoCloseable {
     }
 
     /**
-     * Whether the last attempt showed that no usable peer is at this address: it got no TCP connection, or was rejected
-     * or closed in the handshake. False until the first attempt has ended, and for a peer that is merely slow.
+     * Whether the last attempt to connect to this address failed. This means that no TCP connection was established, or
+     * that the connection was rejected or closed during the handshake. Returns false until the first attempt has ended.
+     * Also returns false for a peer that is merely slow.
      */
     public boolean isUnavailable(PeerAddress address, LinkKind kind) {
         OutgoingLink link = onDemand.get(new Route(DialTarget.at(address), kind));

@@ -99,7 +99,10 @@ public final class OutgoingLink implements AutoCloseable {
         return failure;
     }
 
-    /** Whether the last attempt got no TCP connection, or was rejected or closed early in the handshake. */
+    /**
+     * Whether the last attempt to connect failed in one of these ways: there was no TCP connection, one side rejected
+     * the handshake, or the connection closed before the handshake timeout.
+     */
     boolean isUnavailable() {
         return unavailable;
     }
@@ -175,8 +178,9 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String why = Dialer.why(broken);
                 failure = Optional.of(why);
-                // With a slow peer, the handshake times out. A TCP proxy in front of a stopped peer closes the
-                // connection before that timeout.
+                // A stopped peer counts as unavailable, but a slow peer does not. If a TCP proxy is in front of a
+                // stopped peer, the proxy accepts the connection and then closes it. That happens before the handshake
+                // timeout, whereas a slow peer runs into the timeout.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 listener.failed(why);

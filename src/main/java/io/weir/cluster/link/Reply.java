@@ -19,8 +19,8 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
          */
         NO_KEY,
         /**
-         * The caller's protocol version is too old. This reply is not authenticated. A version 1 caller does not know
-         * this code, but still fails, because it rejects the version number in the reply.
+         * The caller's protocol version is too old. This reply is not authenticated. A caller that uses version 1 does
+         * not know this result code. Its handshake fails anyway, because it rejects the version number in the reply.
          */
         TOO_OLD
     }

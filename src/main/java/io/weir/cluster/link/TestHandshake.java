@@ -65,7 +65,8 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // Claim the tested node's address as ours, so that the node does not try to connect back to this host.
+        // Send the tested node's own address as our address in the handshake. If we sent this host's address, the node
+        // would try to connect back to it.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

@@ -62,7 +62,7 @@ public final class Agreement {
      * An immutable copy of the agreement's state, for other threads.
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
-     * @param behind a description of the revisions that a starting node must still fetch
+     * @param behind a message that names a peer whose revisions this node has not fetched yet
      * @param hasFitPeer whether some peer is able to take over the VIPs, is running a revision, and has refused none
      * @param isCatchingUp whether a peer has newer revisions. If so, alerts about an unconfirmed revision or a diverged
      *     history may be outdated

@@ -48,7 +48,7 @@ public sealed interface ConfigFrame {
     /**
      * A hash of the sender's running configuration. Sent every second, even if configuration sharing is off.
      *
-     * @param roles the sender's distinct VRRP roles, for display only; empty if an older version omits them
+     * @param roles the sender's VRRP roles without duplicates, for display only. Older versions send no roles
      */
     record Serves(String fingerprint, boolean hasRevisions, List<String> roles) implements ConfigFrame {}
 

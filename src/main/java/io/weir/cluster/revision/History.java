@@ -118,20 +118,22 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether an initial revision equals a revision in {@code chain}, apart from the embedded access lists. The lists
-     * are ignored because a reinstalled node may embed newer ones, and older Weir versions embed none.
+     * Whether {@code first}, a node's initial revision, has the same configuration as a revision in {@code chain}. The
+     * access lists that are stored in the revisions are ignored. A reinstalled node may have stored newer lists, and
+     * older Weir versions store no lists at all.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Different access lists do count as a difference in one case: both revisions embed access lists, and
-                // the cluster still runs its initial revision.
+                // Exception: do not ignore the access lists if the cluster still runs its initial revision, and both
+                // revisions contain access lists.
                 .filter(won -> chain.size() > 1 || !first.isFirstWithLists() || !won.isFirstWithLists())
                 .anyMatch(won -> first.withoutLists().equals(won.withoutLists()));
     }
 
     /**
      * Whether a revision may be an ancestor of {@code chain}, the branch that all nodes run. This is a guess from the
-     * revision numbers. The parent links can have gaps, if revisions were damaged or pruned while a node was offline.
+     * revision numbers, because the parent links can have gaps. A gap appears if a revision is damaged, or if it was
+     * pruned while a node was offline.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();

@@ -45,12 +45,11 @@ public record Revision(Header header, String stored) {
      * @param parent the id of the preceding revision; empty for a first revision, which starts a history
      * @param content a hash of the configuration text, including any copies of access list files that are embedded in
      *     it
-     * @param withoutLists for a first revision, a hash of the text without the embedded access lists. For any other
-     *     revision, the same value as {@code content}
+     * @param withoutLists a hash of the configuration text without the embedded access lists. It can differ from
+     *     {@code content} only in a first revision; later revisions just repeat {@code content} here
      * @param isFirstWithLists whether this is a first revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
-     * @param settles the ids of other revisions that were discarded in a conflict. Listing an id here records that an
-     *     operator has accepted the loss
+     * @param settles the ids of revisions that were discarded in a conflict, and whose loss an operator has accepted
      * @param size the length of the revision including its header, in characters
      */
     public record Header(

@@ -202,8 +202,8 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // Some revisions are rolled back unless an operator confirms them in time. That time counts from the
-                // file's modification time, so restore the original value.
+                // The deadline for confirming a revision counts from its file's modification time. The write above has
+                // changed that time, so restore it. Otherwise an unconfirmed revision would be rolled back late.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
@@ -235,7 +235,8 @@ public final class RevisionFiles implements RevisionStore {
     /**
      * Records that the node runs a revision.
      *
-     * @param unresolved the revision's host names that do not resolve now. They will not keep the node from restarting
+     * @param unresolved the revision's host names that do not resolve now. The node may restart even if these names
+     *     still do not resolve
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         inUse = Stream.concat(

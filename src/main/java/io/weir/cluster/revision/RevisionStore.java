@@ -48,17 +48,17 @@ public interface RevisionStore {
      * Lists the revisions that a starting node tries to run, in this order:
      *
      * <ol>
-     *   <li>the older revision that the node was running because the newest had failed to apply, if any;
-     *   <li>the newest revision, or its predecessor if an operator had to confirm it and missed the deadline;
-     *   <li>the revision that the node ran last.
+     *   <li>The fallback revision, if any. This is an older revision that the node ran after the newest had failed.
+     *   <li>The newest revision. If its confirmation by an operator is overdue, its predecessor is listed instead.
+     *   <li>The revision that the node ran last.
      * </ol>
      */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // fallback() is present if the node was running an older revision because the newest had failed. A full disk
-        // can leave an outdated id in fallback(), so prefer the id from lastRun().
+        // fallback() shows whether the node fell back to an older revision. Its id can be outdated if the disk was
+        // full, so take the id from lastRun() if there is one.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -29,9 +29,10 @@ import org.slf4j.LoggerFactory;
  * ID CONTENT-HASH UNRESOLVED-NAME...
  * </pre>
  *
- * @param onDisk the file that survives a reboot. It continues with only the revision's metadata. It is overwritten in
- *     place, which works even if the disk is full
- * @param runtimeCopy the file that a reboot removes. It continues with the metadata and the configuration text
+ * @param onDisk the file that survives a reboot. After the two lines above, it holds only the revision's metadata. It
+ *     is overwritten in place, which works even if the disk is full
+ * @param runtimeCopy the file that a reboot removes. After the two lines above, it holds the metadata and the
+ *     configuration text
  * @param isAdopted whether an earlier process left its BPF programs pinned. If not, {@code runtimeCopy} is stale
  */
 public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
@@ -43,7 +44,8 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     /**
      * @param content the hash of the revision's text
      * @param unresolved the host names that did not resolve while the revision was running
-     * @param stored the whole revision, or only its header followed by padding
+     * @param stored the rest of the record file. In {@code runtimeCopy}, this is the whole revision. In {@code onDisk},
+     *     it is the revision's header, padded with zeros
      */
     public record Entry(String id, String content, Set<String> unresolved, String stored) {
 
@@ -55,7 +57,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
             return verified(stored);
         }
 
-        /** Rebuilds a revision whose file was lost, from the recorded header and the given configuration text. */
+        /** Rebuilds a lost revision by joining the recorded header and the given configuration text. */
         Optional<Revision> withText(String text) {
             return verified(headerOf(stored) + text);
         }

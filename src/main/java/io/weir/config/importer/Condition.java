@@ -10,9 +10,9 @@ import java.util.function.Predicate;
  * The condition of an imported rule.
  *
  * @param test whether a connection meets the condition
- * @param keySets a summary of {@code test}, by which {@link RuleList} indexes the rule. A key is a TLS server name, a
- *     wildcard name or a client prefix. A connection can pass the test only if it matches a key from every set. For
- *     example, "name a or b, and client in 10.0.0.0/8" has the sets {a, b} and {10.0.0.0/8}
+ * @param keySets the TLS server names, wildcard names and client prefixes that {@code test} requires. For example,
+ *     "name a or b, and client in 10.0.0.0/8" has the sets {a, b} and {10.0.0.0/8}. A connection can pass the test only
+ *     if it matches one key from every set. {@link RuleList} indexes the rule by these keys
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 

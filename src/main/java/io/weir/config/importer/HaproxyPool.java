@@ -177,7 +177,7 @@ final class HaproxyPool {
         server.isBackup = options.containsKey("backup");
         if (host.startsWith("_")) {
             server.useSrv(host);
-            server.isOptional = true; // HAProxy also starts even if the SRV name does not resolve
+            server.isOptional = true; // like HAProxy, start even if the SRV name does not resolve
             remarks.differs(
                     line, "Weir takes the records' weights unscaled, and uses all but the lowest priority as backups");
         } else if (server.isNamed()) {

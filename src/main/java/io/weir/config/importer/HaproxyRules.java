@@ -131,7 +131,10 @@ final class HaproxyRules {
         }
     }
 
-    /** Reports the unconverted accept rules as harmless if no reject rule follows them. Call after the last rule. */
+    /**
+     * Reports the accept rules that remain in {@link #undecided} as harmless, because no reject rule has followed them.
+     * Call this after the last rule.
+     */
     void finish() {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }

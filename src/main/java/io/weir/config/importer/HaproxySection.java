@@ -130,7 +130,10 @@ final class HaproxySection {
         clientSideLines.put("mode", line);
     }
 
-    /** Reports an HTTP directive, which Weir cannot apply. In "mode tcp" it is harmless, as HAProxy ignores it too. */
+    /**
+     * Handles an HTTP directive, which Weir cannot apply. In "mode http", the directive is reported as breaking the
+     * import. In "mode tcp", it is harmless, because HAProxy ignores it in that mode.
+     */
     private void ofHttp(Directive line) {
         if (isHttp && line.keyword().equals("monitor-uri")) {
             remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);

@@ -155,9 +155,10 @@ public final class Import {
     }
 
     /**
-     * Adapts this host's keepalived file to work with Weir. Returns empty if the file has no VRRP instance.
+     * Returns a keepalived configuration that is adapted to work with Weir. When importing from keepalived, it is based
+     * on the imported file. Otherwise it is based on {@code hostFile}. Returns empty if there is no VRRP instance.
      *
-     * @param hostFile the path of keepalived's file, which need not exist; ignored when importing from keepalived
+     * @param hostFile the path of this host's keepalived configuration, which need not exist
      */
     public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
         if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {

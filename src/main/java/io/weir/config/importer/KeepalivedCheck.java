@@ -74,7 +74,7 @@ final class KeepalivedCheck {
      * Converts a real server's checker to the settings of a Weir health check. Without a checker, the map is empty.
      *
      * @param port the real server's port, or 0 if it has none
-     * @param served the port that Weir would check without a {@code :port} setting, or 0 if there is none
+     * @param served the default port of the Weir health check, or 0 if it has no default
      */
     Map<String, String> of(Directive real, int port, int served) {
         List<Directive> checkers = real.block.stream()

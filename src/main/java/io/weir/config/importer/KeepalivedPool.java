@@ -112,7 +112,8 @@ final class KeepalivedPool {
                 }
             }
             case "ops" -> {
-                // Ignore one-packet scheduling for the schedulers sh and mh: their hash keeps a client on one server.
+                // "ops" (one-packet scheduling) chooses a server for each datagram. Ignore it for the hash schedulers
+                // "sh" and "mh", because they send a client to the same server anyway.
                 if (last("lb_algo|lvs_sched")
                         .filter(scheduler -> Patterns.matches(scheduler.wordOr(1, ""), "sh|mh"))
                         .isEmpty()) {
@@ -293,7 +294,10 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** Converts keepalived's quorum (a minimum total weight) to :min-targets, if there is a sorry_server. */
+    /**
+     * Converts keepalived's quorum to :min-targets. The quorum is the minimum total weight of the healthy servers. It
+     * is converted only if there is a backup server (sorry_server).
+     */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .mapToInt(real -> real.all("weight")

@@ -129,8 +129,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // The included files' lines follow this line in "text", so turn the include itself into a comment. If macros
-        // are not being expanded, do so only for a plain "include FILE" with no further words.
+        // Comment out the include directive in the list "text", because the included lines are added right after it.
+        // Exception: if macros are not being expanded, keep any include that is not simply "include FILE".
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that the imported rules mention. The rules treat all other clients alike, so
- * {@link Routing} evaluates the rules for just one such client. Likewise, one sample name stands for all other names.
+ * The client prefixes and server names that the imported rules mention. All clients outside these prefixes get the same
+ * treatment, so {@link Routing} needs to test only one of them. For the same reason, it tests only one server name that
+ * the rules do not mention.
  */
 final class MatchKeys {
 

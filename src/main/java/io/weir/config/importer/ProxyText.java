@@ -86,7 +86,8 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // Set :when-no-target, so that Weir refuses clients while no server is up, as keepalived, HAProxy and nginx do.
+        // keepalived, HAProxy and nginx refuse a client if no server is available. Make Weir do the same. This can
+        // happen if all servers fail their health checks, if there is no default pool, or if a route has no pool.
         if (targets.isChecked
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
@@ -143,7 +144,8 @@ final class ProxyText {
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
-                // A server sees the client's address only if it has the same address family as a listener.
+                // Skip servers that no listener reaches in the same address family. They cannot see the client's
+                // address.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -187,9 +189,9 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. They may include a whole address family. For example, the imported listener on
-     * 0.0.0.0 accepts only IPv4, but Weir's wildcard listener also accepts IPv6. IPv6 clients are then denied, unless
-     * no server could serve them anyway.
+     * Returns the prefixes for :deny. These may cover a whole address family. For example, an original listener on
+     * 0.0.0.0 accepts only IPv4 clients, while Weir's wildcard listener accepts IPv6 clients too. To keep the original
+     * behavior, this method denies IPv6. It does so only if a server could serve IPv6 clients.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -202,8 +204,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the address family that the imported listener did not serve. If there is an :allow list, deny only its
-        // prefixes of that family, because all other clients are refused already.
+        // Deny the address family that the original listener did not serve, for example IPv6. If there is an :allow
+        // list, it is enough to deny the IPv6 prefixes in that list. All other IPv6 clients are refused already.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -220,7 +222,7 @@ final class ProxyText {
 
     /**
      * Merges the options of all server pools, because Weir sets most options per proxy. If the pools disagree, the
-     * default pool wins. If there is no default pool with several servers, the largest pool wins.
+     * default pool wins, provided that it exists and has at least two servers. Otherwise the largest pool wins.
      */
     private Map<String, String> options() {
         Pool leading = routing.defaultPool()
@@ -240,8 +242,9 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Use hash-based persistence (":session-persistence true") if the default pool has persistence. Ignore the
-        // pools of routes, because in Weir this setting applies only to clients that match no route.
+        // Set ":session-persistence true", which chooses a client's server by a hash, if the default pool has
+        // persistence. Other pools are ignored, because Weir applies this setting only to clients that match no route.
+        // Exception: if the leading pool stores each client's server and there are no SNI routes, its setting is kept.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",

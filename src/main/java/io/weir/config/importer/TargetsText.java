@@ -43,15 +43,16 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // A target that sets its own :type does not inherit :send, :expect, :steps or :command. So if the targets
-        // differ in any of these five keys, only the interval, the timeout and the thresholds can be shared.
+        // If the targets differ in :type, :send, :expect, :steps or :command, each target needs its own :type. Such a
+        // target does not inherit the other four keys from the proxy. So write only the interval, the timeout and the
+        // thresholds on the proxy.
         if (!common.containsKey("type")
                 || checks.stream()
                         .anyMatch(check -> Stream.of("command", "send", "expect", "steps")
                                 .anyMatch(key -> check.containsKey(key) && !common.containsKey(key)))) {
             common.keySet().retainAll(TIMING);
         }
-        // Share the interval and the timeout together, or not at all.
+        // Write :interval-ms and :timeout-ms on the proxy only if the targets agree on both values.
         if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
             common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
         }

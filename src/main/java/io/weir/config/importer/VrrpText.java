@@ -164,9 +164,9 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's configuration, so that VIPs that are later added to Weir also fail
-     * over. The script assigns those VIPs to the VRRP master, which it recognizes by the first address in keepalived's
-     * configuration.
+     * Adds the weir-vips script to keepalived's configuration. An operator may later add VIPs to Weir, and these must
+     * fail over too. The script assigns them to the VRRP master. It treats a host as the master if the host has the
+     * first address in keepalived's configuration.
      *
      * <p>keepalived runs the script every second. It also runs the script on entering a VRRP state, unless that state
      * already has a notify script: keepalived allows only one per state.
@@ -276,7 +276,10 @@ final class VrrpText {
         }
     }
 
-    /** Returns the vrrp_script and vrrp_track_process blocks that monitor {@code program} and would fail without it. */
+    /**
+     * Returns the vrrp_script and vrrp_track_process blocks that monitor {@code program}. Their checks would fail once
+     * the program is stopped.
+     */
     private static List<Directive> trackersOf(String program, List<Directive> top) {
         return definitions(top)
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())

@@ -56,7 +56,8 @@ public final class HealthCheckKeys {
                 keys.key("verify-tls", "verify the target's certificate")
                         .optional(Kind.flag(), HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // Checks use the same PROXY protocol version as client connections, or version 1 if those get no header.
+        // A check sends the PROXY protocol version that the proxy is configured to send. If the proxy sends no header,
+        // the check sends version 1.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.flag(),

@@ -53,8 +53,9 @@ public final class ListenKeys {
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
 
     /**
-     * The parser stops at this many listeners, so that an oversized file cannot exhaust the memory. The engine enforces
-     * the exact limit, because only the engine knows which interfaces exist.
+     * The parser stops at this many listeners, so that an oversized file cannot exhaust the memory. The real limit is
+     * {@link Listen#MAX_LISTENERS}. The engine enforces that limit, because only the engine knows which interfaces
+     * exist.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 

@@ -42,10 +42,10 @@ public final class PrefixFiles {
             .as(Prefixes::of, Prefixes::all);
 
     /**
-     * Parses {@code {:file "path"}}, which names a file of prefixes. When Weir outputs this value, it adds the file's
-     * checksum. An edit of the file therefore shows up as a configuration change on reload.
+     * Parses {@code {:file "path"}}, which names a file of prefixes. When Weir prints a configuration, it adds the
+     * file's checksum to this map. If the file was edited, a reload sees a new checksum and reports a change.
      *
-     * <p>An admin API request never makes Weir read a file. So a request may name only a file that a running proxy has
+     * <p>Weir never reads a file for an admin API request. A request may name only a file that a running proxy has
      * already loaded.
      */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {

@@ -194,7 +194,9 @@ public final class ProxyKeys {
         }
     }
 
-    /** Refuses source addresses that no connection could use, because none of them has the VIPs' address family. */
+    /**
+     * Refuses a list of source addresses if none of them has the VIPs' address family. No connection could use them.
+     */
     private static void checkSourceFamily(Keys<Proxy> keys, Proxy proxy) {
         List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
         proxy.listen()

@@ -68,7 +68,10 @@ public final class TargetKeys {
 
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /** Used to write a target and its JSON schema. To parse one, use {@link #read}, which applies proxy defaults. */
+    /**
+     * Formats a target and generates the JSON schema for targets. For parsing, use {@link #read} instead, because it
+     * applies the proxy's defaults.
+     */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())

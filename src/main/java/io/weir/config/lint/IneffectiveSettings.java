@@ -86,8 +86,9 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Returns a note if a group's weights sum to almost 100. They may be percentages with a typo. The weight of an
-     * {@code :srv} or {@code :file} target only scales the discovered weights, so it is never a percentage of traffic.
+     * Returns a note if a group's weights sum to almost 100, because they may be percentages with a typo. Groups with
+     * an {@code :srv} or {@code :file} target are skipped. The weight of such a target is never a percentage: it only
+     * scales the weights of the discovered targets.
      */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()

@@ -103,7 +103,10 @@ public final class Keys<R> {
             }
         }
 
-        /** Wraps a getter's result in an Optional. Parsing calls no getters, so it gets a cheaper stub. */
+        /**
+         * Returns a getter that wraps the result of {@code value} in an Optional. Getters are never called while a
+         * configuration is parsed. In that case, this method returns a dummy getter, which is cheaper to create.
+         */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }

@@ -182,8 +182,8 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /**
-     * Accepts a string and converts it with {@code parser}. If the parser throws, the error consists of the exception's
-     * message and the hint {@code allowed}. The hint is omitted for an {@link AdvisingException}, which has its own.
+     * Accepts a string and converts it with {@code parser}. If the parser throws an exception, its message is reported,
+     * followed by the hint {@code allowed}. An {@link AdvisingException} already contains a hint, so none is added.
      */
     static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String allowed) {
         Reader<T> reader = value -> {

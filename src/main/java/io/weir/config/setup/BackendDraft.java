@@ -45,8 +45,8 @@ public record BackendDraft(
     }
 
     /**
-     * Returns an error if the load balancers' source addresses for a tunnel are unknown. The server's firewall admits
-     * tunnel packets only from known addresses, so it would drop them all.
+     * Returns an error if it is unknown from which addresses the load balancers send tunnel packets. The server's
+     * firewall admits tunnel packets only from known addresses, so no tunnel packet would get through.
      */
     public Optional<String> missingSendersError() {
         return tunnels.stream()
@@ -101,7 +101,7 @@ public record BackendDraft(
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
         if (isV4) { // use loose reverse path filtering (2), which works only if the device has an address
-            // all/rp_filter can stay as it is, because the kernel uses the higher of the two values.
+            // all/rp_filter need not change: the kernel uses the higher of that value and the device's own.
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;

@@ -128,8 +128,8 @@ final class ConfigurationDraft {
     }
 
     /**
-     * Returns the proxy name for a VIP. The first VIP uses the service name. The first VIP of the other address family
-     * gets the suffix -v4 or -v6, and further VIPs get a number.
+     * Returns the proxy name for a VIP. For a service named "web", the first VIP gets "web". The first VIP of the other
+     * address family gets "web-v4" or "web-v6". Any other VIP is named by its position, such as "web-3".
      */
     private static String name(SetupRequest request, IpAddress vip) {
         int position = request.vips().indexOf(vip);

@@ -136,7 +136,10 @@ record InterfacePlacement(
         return sources;
     }
 
-    /** Finds a source address's interface by a route lookup. Needed in clouds that give each host only a /32. */
+    /**
+     * Finds the interface for a source address if the setup uses a cloud address hook. Some clouds give each host only
+     * a /32, so no local subnet contains the address. A route lookup finds the interface instead.
+     */
     private static Optional<Held> routedByHook(IpAddress source, SetupRequest request, Network network) {
         return request.cloud()
                 .addressHook()
@@ -147,8 +150,9 @@ record InterfacePlacement(
     }
 
     /**
-     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. The VIP can be that address if the
-     * backends share its address family and interface. Otherwise the user must give a floating --source-address.
+     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. The VIP itself can be the source
+     * address if the backends are in the same address family and are reached through the VIP's interface. Otherwise the
+     * user must give a floating --source-address.
      */
     private static void requireMovingSource(
             IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {

@@ -61,7 +61,10 @@ public interface Network {
         return addresses().stream().anyMatch(held -> held.address().equals(address));
     }
 
-    /** Returns the local address from which to reach {@code other}. Skips the floating addresses in {@code moving}. */
+    /**
+     * Returns the local address from which to reach {@code other}. Never returns an address from {@code moving}, which
+     * lists the floating addresses.
+     */
     default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> moving) {
         List<Held> fixed = addresses().stream()
                 .filter(held -> !moving.contains(held.address()))
@@ -83,7 +86,10 @@ public interface Network {
             return network.prefixLength() < address.family().bits();
         }
 
-        /** Whether a member of the subnet is its IPv4 network or broadcast address. A /31 has neither (RFC 3021). */
+        /**
+         * Whether {@code member} is the network address or the broadcast address of this IPv4 subnet. A /31 has neither
+         * (RFC 3021).
+         */
         public boolean isReserved(IpAddress member) {
             if (member.family() != IpAddress.Family.V4 || network.prefixLength() >= 31) {
                 return false;

@@ -63,8 +63,9 @@ public final class Setup {
     }
 
     /**
-     * Returns the options that {@code weir setup} recorded in a comment when it generated this configuration. They list
-     * all nodes as peers, even the node on which setup ran. Returns empty for a hand-written configuration.
+     * Returns the command-line options with which {@code weir setup} generated this configuration. Setup records them
+     * in a comment. The recorded list of peers includes the node on which setup ran. Returns empty for a hand-written
+     * configuration.
      */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
@@ -91,7 +92,10 @@ public final class Setup {
                 .filter(_ -> request.isPair() && !request.cloud().hasVmTimers() && network.isVirtualMachine());
     }
 
-    /** Warns about source addresses in use. Sends no ARP request in a cloud, whose network may answer all of them. */
+    /**
+     * Warns about NAT source addresses that are already in use. Skips the ARP check in a cloud, because a cloud network
+     * may answer ARP requests even for unused addresses.
+     */
     public List<String> sourceWarnings() {
         return place.sources().keySet().stream()
                 .flatMap(source -> SourceWarnings.fixed(source, network)

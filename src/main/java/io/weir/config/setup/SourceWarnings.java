@@ -17,14 +17,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Warns about source addresses of full NAT that are probably mistakes. They are not refused, because this host cannot
- * see the servers' routes, or why another host has an address.
+ * Warns about full NAT source addresses that are probably mistakes. These are not errors, because this host cannot be
+ * sure. It does not know the servers' routes. Nor does it know why another host is using an address.
  */
 public final class SourceWarnings {
 
     private SourceWarnings() {}
 
-    /** Returns one warning for each source address to which a server can reply only by a special route. */
+    /**
+     * Warns once about each source address that is outside a server's subnet. The server would need an extra route to
+     * reply to such an address.
+     */
     public static List<String> outsideSubnet(Desired desired, Network network) {
         Map<IpAddress, String> warnings = new LinkedHashMap<>();
         for (Proxy proxy : desired.proxies()) {
@@ -41,7 +44,9 @@ public final class SourceWarnings {
         return List.copyOf(warnings.values());
     }
 
-    /** Whether BGP or the address hook creates the route to a source address. */
+    /**
+     * Whether a source address is routed to this host automatically, by BGP or by the {@code :address-hook} command.
+     */
     private static boolean isRouted(IpAddress source, Settings settings, Network network) {
         return settings.isInSourceNetwork(source)
                 || (settings.addressHook().isPresent()
@@ -56,7 +61,10 @@ public final class SourceWarnings {
                 .filter(server -> !server.address().isLoopback() && !network.holds(server.address()));
     }
 
-    /** A server behind a router can reply to any subnet of the interface that leads to it. */
+    /**
+     * Warns if the source address is outside the server's subnet. If the server is behind a router, the source address
+     * may be in any subnet of the interface that leads to the server.
+     */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
         Optional<Held> own = network.subnetOf(server.address());
         Optional<String> link = own.map(Held::interfaceName).or(() -> network.interfaceTo(server));
@@ -82,7 +90,11 @@ public final class SourceWarnings {
                 + ": name a free address with --source-address. Ignore this warning if the peer already uses the address as Weir's source address";
     }
 
-    /** Warns if a pair's source address is one of this host's own. Floating addresses are added without a subnet. */
+    /**
+     * Warns if the source address is a permanent address of this host. In a failover pair, the source address must be
+     * free to move between the two nodes. A /32 or /128 address causes no warning, because floating addresses are added
+     * in that form.
+     */
     static Optional<String> fixed(IpAddress source, Network network) {
         return network.addresses().stream()
                 .filter(held -> held.address().equals(source) && held.hasNeighbours())

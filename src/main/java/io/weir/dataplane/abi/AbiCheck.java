@@ -58,7 +58,10 @@ public final class AbiCheck {
         return HASH;
     }
 
-    /** Describes each type as text. Keep the format stable, as its hash names the directory of the pinned maps. */
+    /**
+     * Describes each type as text. Do not change the format: the directory of the pinned maps is named after a hash of
+     * this text.
+     */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

@@ -4,8 +4,8 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 
 /**
- * Computes the first bucket in which a client's flows are looked up, like {@code flow_home} in {@code
- * bpf/flow/table.h}.
+ * Computes the flow table bucket where the search for a client's flows starts. This class mirrors {@code flow_home} in
+ * {@code bpf/flow/table.h}.
  *
  * @param buckets the number of buckets in the flow table
  * @param key the flow table's secret hash key

@@ -58,8 +58,8 @@ public record Jiffies(int hz) {
     }
 
     /**
-     * Divides in floating point, which is exact below 2^53. Times are converted for every flow, and the C1 compiler
-     * would call a slow function to divide longs.
+     * Divides in floating point for speed, because this method runs for every flow. For a division of longs, the C1 JIT
+     * compiler would call a slow function. The result is exact for values below 2^53.
      */
     private static long divide(long dividend, double divisor) {
         return (long) (dividend / divisor);
@@ -70,7 +70,10 @@ public record Jiffies(int hz) {
         return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
     }
 
-    /** Returns {@code now - then}, or 0 if a packet has moved the timestamp {@code then} past {@code now}. */
+    /**
+     * Returns {@code now - then}, but at least 0. {@code then} can be the later time, because a packet may update that
+     * timestamp after {@code now} was read.
+     */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));
     }

@@ -10,9 +10,9 @@ import java.util.Optional;
  * connection limit, IPv4 flows fill about a third of the flow table, and IPv6 flows about two thirds. The free space
  * holds half-open flows, and lets almost every IPv4 lookup succeed in its first bucket.
  *
- * @param totals whether statistics are enabled, so that the map of packet and byte counters needs an entry for every
- *     flow. Otherwise that map gets 65,536 entries, in case statistics are enabled later. If the map fills up, the data
- *     path increments its {@code no_memory} counter
+ * @param totals whether statistics are enabled. If true, the map of packet and byte counters gets an entry for every
+ *     flow. If false, it gets at most 65,536 entries, in case statistics are enabled later. When that map is full, the
+ *     data path increments its {@code no_memory} counter
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -55,14 +55,18 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the index of NAT source ports. It depends only on the size of the flow table, as
-     * both are always resized together. The minimum has room for the TIME-WAIT ports of a busy target.
+     * Returns the number of buckets in the index of NAT source ports. The index is always resized together with the
+     * flow table, so this number depends only on that table's size. Even the smallest index has room for the ports that
+     * a busy target keeps in TIME-WAIT.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** Above this number of flows, new UDP and DSR flows may be evicted, because their source may be spoofed. */
+    /**
+     * Returns three quarters of the connection limit. UDP and DSR flows that begin above this level get records that
+     * can be evicted, because their source addresses may be spoofed.
+     */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

@@ -58,8 +58,9 @@ public final class Detach {
     }
 
     /**
-     * Tells the kernel to stop refreshing the ARP and NDP entries of Weir's next hops. Does nothing if a second Weir
-     * data path is attached on this host: it may need the entries, and its node may not be running to restore them.
+     * Tells the kernel to stop refreshing the ARP and NDP entries of Weir's next hops. Does nothing if another Weir
+     * data path is attached on this host. That data path may need the entries, and its Weir process may not be running
+     * to restore them.
      */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * Chooses how to attach the data path to an interface. A physical NIC gets native XDP, which is the fastest. Other
  * interfaces get TC, which sees the same packets as generic XDP but has more metadata.
  *
- * <p>An explicit {@code :native} also works on a veth, but fails on a VLAN, a bridge or a macvlan. A listener may name
- * a bridge's port instead of the bridge.
+ * <p>The operator can force native XDP with {@code :native}. That works on a veth, but fails on a VLAN, a bridge or a
+ * macvlan. For a bridge, the operator can listen on one of the bridge's ports instead.
  */
 public final class ModeChoice {
 
@@ -35,8 +35,8 @@ public final class ModeChoice {
 
     /**
      * @param wanted the configured attachment mode
-     * @param hasMembers whether a bond has member NICs. An empty bond gets TC, because NICs without XDP support cannot
-     *     join a bond that has an XDP program
+     * @param hasMembers for a bond, whether it has member NICs. An empty bond gets TC, because an XDP program would
+     *     keep NICs without XDP support from joining the bond later
      * @return the mode and why it was chosen; the driver may still refuse {@code NATIVE}
      * @throws DataplaneException if the interface does not carry Ethernet frames
      */
@@ -47,7 +47,8 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Weir itself may request TC for the loopback interface, so do not report "set by :xdp-mode" as the reason.
+        // For loopback, the request for TC may come from Weir and not from the operator. So the reason must not say
+        // "set by :xdp-mode".
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }
@@ -103,7 +104,8 @@ public final class ModeChoice {
     }
 
     /**
-     * Loads the XDP program as a separate step, so that a verifier error is not reported as a refusal by the driver.
+     * Loads the XDP program before it is attached. If loading and attaching were one step, a verifier error would look
+     * as if the driver had refused XDP.
      *
      * @param wanted the configured mode
      * @return the chosen mode, or TC if the kernel refuses the program and the configured mode is {@code :auto}

@@ -26,9 +26,11 @@ public final class PacketDelayLoop {
 
     public enum Use {
         /**
-         * Holds IP fragments until the first fragment arrives, and TCP segments that wait for a PROXY header. A held
-         * packet loops through the veth pair, and is checked again on each round. More rounds per second shorten the
-         * delay, but each round costs about 2 µs of CPU time. See {@code bpf/output/fragment_queue.h}.
+         * Holds two kinds of packets. IP fragments wait for their datagram's first fragment. TCP segments wait until
+         * the target has acknowledged the PROXY header.
+         *
+         * <p>A held packet loops through the veth pair, and is checked again on each round. More rounds per second
+         * shorten the delay, but each round costs about 2 µs of CPU time. See {@code bpf/output/fragment_queue.h}.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,

@@ -57,7 +57,10 @@ public final class TcHook {
                 .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
-    /** Returns the interfaces that may have Weir's clsact filter. Filters have no pins that could be listed. */
+    /**
+     * Returns the interfaces that may have Weir's clsact filter. A filter has no pin that would show where it is
+     * attached, so all of Weir's interfaces are candidates.
+     */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
     }

@@ -63,7 +63,7 @@ public final class FlowTable {
         }
     }
 
-    /** Visits the flows whose key is {@code wanted}. The other records are not converted to flows. */
+    /** Visits the flows whose key matches the predicate {@code wanted}. Other records are not converted to flows. */
     public void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
             walkRecords(maps.apply(MapShape.FLOWS), stored -> {
@@ -113,7 +113,10 @@ public final class FlowTable {
         });
     }
 
-    /** Returns the keys, in the BPF map {@code sources}, of the source addresses that flows use for NAT or tunnels. */
+    /**
+     * Returns the source addresses that flows use for NAT or tunnels. Each address is given as its key in the BPF map
+     * {@code sources}.
+     */
     public static Set<Integer> sourceNumbers(BpfMap table) {
         Set<Integer> numbers = new HashSet<>();
         walkRecords(table, stored -> {
@@ -154,7 +157,8 @@ public final class FlowTable {
                 return Optional.empty();
             }
             boolean isOpen = stored.isOpen();
-            // Avoid capturing lambdas here. Weir runs without the C2 JIT compiler, which makes creating them slow.
+            // Do not use lambdas that capture variables here. They are slow to create, because Weir runs without the
+            // C2 JIT compiler.
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),

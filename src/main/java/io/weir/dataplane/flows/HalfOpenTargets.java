@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the half-open flows of each target, so that a drain can wait for them. The count of active flows omits them,
- * although they can last just as long. Examples are an unanswered UDP flow, and a TCP connection that is stored as
+ * Counts the half-open flows of each target, so that a drain can wait for them. Half-open flows do not count as active
+ * flows, but they can last just as long. Examples are an unanswered UDP flow, and a TCP connection that is stored as
  * half-open because the flow table was full.
  *
  * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which blocks the engine. So the
@@ -61,11 +61,11 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target. Counting by proxy needs a scan of the flow
-     * table, whose result is reused for one second.
+     * Returns the number of half-open flows from one proxy to a target. This needs a scan of the flow table. The scan's
+     * result is reused for one second.
      *
-     * <p>To limit CPU use, the next scan must wait {@link #PAUSE} times as long as the last scan took. While it waits
-     * and there is no fresh result, this method overestimates: it returns the target's count for all proxies.
+     * <p>To limit CPU use, each scan is followed by a pause of {@link #PAUSE} times its duration. If the result expires
+     * during the pause, this method overestimates: it returns the target's count for all proxies.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
@@ -97,9 +97,12 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a half-open flow has been idle for so long that a drain need not wait for it. There are two cases. One is
-     * a {@code :per-datagram} flow that expects no more replies. The other is a flow whose PROXY header was never
-     * acknowledged, for example because this node lost the VIP during the handshake. That flow would stay for hours.
+     * Whether a half-open flow has been idle for so long that a drain need not wait for it. There are two cases:
+     * <ul>
+     * <li>A {@code :per-datagram} flow expects no more replies.
+     * <li>A flow's PROXY header was never acknowledged, for example because this node lost the VIP during the
+     * handshake. Such a flow stays in the table for hours.
+     * </ul>
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);

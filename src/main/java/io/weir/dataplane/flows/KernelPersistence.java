@@ -25,15 +25,16 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The BPF map {@code persistence}, which remembers each client's server. A write from Java can overwrite an entry that
- * the data path has just stored. The periodic scan of the flow table repairs this by storing each flow's server again.
+ * The BPF map {@code persistence}, which remembers each client's server. Both Java and the data path write to the map,
+ * so Java can overwrite an entry that the data path has just stored. The periodic scan of the flow table repairs such
+ * an entry, because it stores each flow's server again.
  *
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
     /**
-     * Recently changed entries are sent to the peers. An entry that came from a peer must not be sent back, so its time
-     * of change is set this many jiffies in the past.
+     * An entry that comes from a peer is backdated by this many jiffies. Otherwise it would count as recently changed,
+     * and would be sent back to the peers.
      */
     private static final int LONG_AGO = 1 << 24;
 

@@ -49,8 +49,9 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // Peers take a new table id to mean that this node has lost its flows. A resize replaces the BPF map of flows
-        // but loses none, so that map's id is unsuitable. Use the id of the map of targets, which a resize keeps.
+        // If the table id changes, peers assume that this node has lost its flows. So the id must not change when the
+        // flow table is resized. A resize replaces the flow map but keeps the target map, so derive the id from the
+        // target map.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 

@@ -14,7 +14,7 @@ public final class ProxyNames {
     private Map<Integer, String> names = Map.of();
     private Map<String, Integer> numbers = Map.of();
 
-    /** @param current supplies the names by number, as a new immutable map after each change */
+    /** @param current supplies a map from proxy number to name; it must return a new immutable map after each change */
     public ProxyNames(Supplier<Map<Integer, String>> current) {
         this.current = current;
     }

@@ -34,8 +34,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final LongSupplier nanos;
 
     /**
-     * The result of the last scan: the configured targets without replicated flows. Storing the targets with such flows
-     * instead could take unlimited memory, because peers may use targets that are not configured here.
+     * The result of the last scan: the configured targets that no replicated flow uses. A set of the used targets could
+     * grow without limit, because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
@@ -45,7 +45,7 @@ public final class ShadowTargets implements AutoCloseable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param targets the targets to check. A target that was added after the last scan is assumed to be in use
+     * @param targets this node's targets, by index
      * @param nanos a monotonic clock
      */
     public ShadowTargets(Function<String, BpfMap> maps, TargetTable targets, LongSupplier nanos) {
@@ -54,7 +54,10 @@ public final class ShadowTargets implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    /** Whether a peer's flow uses this target, according to the last scan. True if there is no recent scan. */
+    /**
+     * Whether a peer's flow uses this target, according to the last scan. To be safe, returns true if there is no
+     * recent scan, or if the target was added after the scan.
+     */
     public synchronized boolean has(int target) {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;

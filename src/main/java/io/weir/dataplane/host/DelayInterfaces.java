@@ -14,8 +14,9 @@ public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
     /**
-     * A BPF route lookup needs an ingress interface with IP forwarding on. If the real interface has it off, the data
-     * path passes this veth to the lookup instead. The veth stays down and carries no packets.
+     * The veth pair for BPF route lookups. A lookup requires an ingress interface that has IP forwarding enabled. If a
+     * packet arrived on an interface without forwarding, the data path gives this veth as the ingress interface
+     * instead. The veth stays down and carries no packets.
      */
     ROUTES(4);
 

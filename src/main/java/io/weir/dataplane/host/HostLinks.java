@@ -73,7 +73,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .map(NetworkLink::lower)
                 .filter(lower -> lower != 0) // 0: the lower device is in another network namespace
                 .collect(Collectors.toSet());
-        // Find the NICs that strip tags for a VLAN device. If the VLAN is on a bond or bridge, include its member NICs.
+        // Find the NICs that carry a VLAN and strip its tags in hardware. If a VLAN is on a bond or bridge, the member
+        // NICs carry that VLAN too.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)
@@ -123,8 +124,9 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     /**
-     * Returns the keys of the map {@code local_macs}, which pair an interface index with a MAC address. An interface
-     * gets its own MAC and the MACs of the interfaces stacked on it. Index 0 means any interface, and gets all MACs.
+     * Returns the keys of the map {@code local_macs}. Each key is a pair of an interface index and a MAC address. An
+     * interface's index is paired with its own MAC, and with the MACs of the interfaces stacked on it. Index 0 stands
+     * for any interface, and is paired with every MAC.
      */
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();

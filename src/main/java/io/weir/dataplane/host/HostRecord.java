@@ -128,7 +128,7 @@ public final class HostRecord {
                         + DataPathLocations.namespace(cookie).orElse("nsenter --net") + ")");
     }
 
-    /** Records the current network namespace. This creates the file, by which other Weir instances find this one. */
+    /** Records the current network namespace. This creates the file, so other Weir instances can find this instance. */
     public void open() {
         add(List.of(new Entry(NAMESPACE, here(), "")));
     }

@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
  * Explains why a kernel refused the data path. The features are probed only after a refusal, so a normal start does
  * not wait for the probes.
  *
- * @param release the kernel's release. It only appears in messages, because distributions backport features.
+ * @param release the kernel's release, used only in messages. The release does not tell which features the kernel has,
+ *     because distributions backport features.
  * @param probe returns the features that the kernel lacks; empty if this process may not probe them
  */
 public record KernelRequirements(String release, Supplier<Optional<List<KernelFeature>>> probe) {
@@ -41,7 +42,10 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
                         : ": install a newer kernel; Linux 6.1 has all required features"));
     }
 
-    /** Returns an error message if the kernel rejected a BPF program, unless a missing capability may be the cause. */
+    /**
+     * Returns an error message if the kernel rejected a BPF program. Returns empty if this process lacks a required
+     * capability, because the kernel may then not be at fault.
+     */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())

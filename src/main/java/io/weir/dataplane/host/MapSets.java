@@ -56,7 +56,10 @@ public final class MapSets {
                 .or(() -> Optional.of(active()).filter(Files::isDirectory));
     }
 
-    /** Lists other directories of pinned maps that may hold flows, left by another version or an aborted migration. */
+    /**
+     * Lists the directories other than {@link #own} whose maps may still hold flows. They come from another version of
+     * Weir or from an aborted migration.
+     */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()

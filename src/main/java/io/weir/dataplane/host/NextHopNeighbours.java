@@ -26,7 +26,10 @@ public final class NextHopNeighbours {
     /** The {@code proto} number that marks Weir's entries in {@code ip neighbour}. No routing daemon uses it. */
     static final int PROTOCOL = 119;
 
-    /** An entry older than this is probed. The check runs every 15 s, so a changed MAC is noticed within 30 s. */
+    /**
+     * A neighbour is probed if its entry was last confirmed longer ago than this. The entries are checked every 15 s,
+     * so a changed MAC is noticed within two checks (30 s).
+     */
     private static final int MAX_AGE_SECONDS = 12;
 
     private static final Logger LOG = LoggerFactory.getLogger(NextHopNeighbours.class);

@@ -26,8 +26,8 @@ public final class PinDirectory {
     private static final String LINKS = "links";
 
     /**
-     * The name of an empty directory that exists among the pinned BPF links while TC filters are attached. Kernels
-     * without TCX attach TC programs as filters, which have no link that could be pinned.
+     * The name of an empty marker directory in {@code links}. The marker exists as long as TC filters are attached. It
+     * is needed on kernels without TCX: they attach TC programs as filters, and a filter cannot be pinned.
      */
     private static final String FILTERS = "tc-filters@clsact";
 

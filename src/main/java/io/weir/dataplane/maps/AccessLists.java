@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The map {@code access_lists}. A list is written completely before a listener refers to it, and removed only when no
- * listener does. So a client is checked against the old list or the new one, never a partial list.
+ * The map {@code access_lists}. A list is written completely before a listener refers to it. It is removed only after
+ * all listeners have stopped using it. So a client is checked against the old list or the new one, never a partial
+ * list.
  */
 final class AccessLists {
     private static final int SCOPE_BITS = Byte.SIZE * (AccessKey.CLIENT.offset() - AccessKey.LIST.offset());

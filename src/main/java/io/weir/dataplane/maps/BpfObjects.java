@@ -145,7 +145,8 @@ public final class BpfObjects implements AutoCloseable {
      * Returns the program with this name, and loads it if necessary. The caller must not close the program.
      *
      * @throws KernelException with the verifier's log if the kernel refuses the program
-     * @throws IllegalStateException if this object is closed, because the program would get new, empty maps
+     * @throws IllegalStateException after {@link #close}. The maps are closed by then, so loading a program would
+     *     create new, empty maps
      */
     public synchronized BpfProgram program(String name) {
         try {
@@ -272,8 +273,9 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Starts the BPF timer that removes expired flows. The program that starts the timer cannot block, so it fails if
-     * memory is not immediately available or the timer is running on another CPU. These temporary errors are retried.
+     * Starts the BPF timer that removes expired flows, and retries after temporary errors. Such errors occur because
+     * the BPF program that starts the timer cannot wait. It fails if no memory is free right now, or if the timer is
+     * running on another CPU.
      *
      * @param arm runs the BPF program that arms the timer, and returns 0 or an errno
      * @param pause waits for a number of nanoseconds

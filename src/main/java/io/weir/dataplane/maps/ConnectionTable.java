@@ -25,7 +25,10 @@ final class ConnectionTable {
     private final Supplier<Set<Integer>> proxies;
     private final Supplier<Set<Integer>> targets;
 
-    /** The number of removals since the last cleanup. Starts at 1, to clean up after the previous process too. */
+    /**
+     * The number of removals since the last cleanup. It starts at 1, so that the first cleanup is not skipped: the
+     * previous process may have left counters behind.
+     */
     private int gone = 1;
 
     ConnectionTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {

@@ -163,7 +163,7 @@ public final class Counters implements DataPathCounts {
     }
 
     private static TargetCounts counts(BpfMap map, MemorySegment perCpu, int open) {
-        byte[] value = perCpu.toArray(ValueLayout.JAVA_BYTE); // an array is faster to read; see Field
+        byte[] value = perCpu.toArray(ValueLayout.JAVA_BYTE); // an array is faster to read than a MemorySegment
         return new TargetCounts(
                 sum(map, value, TargetCounters.PACKETS, FlowAbi.DIRECTION_FORWARD),
                 sum(map, value, TargetCounters.PACKETS, FlowAbi.DIRECTION_REPLY),

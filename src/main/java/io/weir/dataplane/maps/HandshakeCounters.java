@@ -36,9 +36,11 @@ final class HandshakeCounters {
     }
 
     /**
-     * Adds the handshakes that did not fit into a target's own counters. Those counters have slots for only a few
-     * proxies, and further proxies are counted in the map {@code connections}. That map is large, so it is read only if
-     * some target has no free slot. Call {@link #addSlots} first, because it detects that case.
+     * Adds the handshakes from the overflow map {@code connections}. Each target has counter slots for only a few
+     * proxies. The handshakes of any further proxies are counted in the overflow map.
+     *
+     * <p>The map is large, so it is read only if some target has run out of slots. Call {@link #addSlots} first,
+     * because it detects such targets.
      */
     void addProxiesWithoutSlot(Function<String, BpfMap> maps) {
         if (!hasFullSlots) {

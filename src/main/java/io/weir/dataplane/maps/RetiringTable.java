@@ -12,7 +12,10 @@ import java.util.Set;
 /** The map {@code retiring_links}: interfaces whose listeners were removed, but which still have connections. */
 record RetiringTable(BpfMap map) {
 
-    /** Each interface has one entry per proxy, plus a marker entry with this number, which no real proxy has. */
+    /**
+     * The proxy number of a marker entry; no real proxy has it. The map has one marker entry for each interface, in
+     * addition to the entries for the interface's proxies.
+     */
     private static final int NO_PROXY = 0;
 
     private record Key(int interfaceIndex, int proxy) {

@@ -99,7 +99,7 @@ final class ServiceTable {
         return found;
     }
 
-    /** Returns the indices of the entries in the BPF map {@code sources} (NAT addresses) that listeners refer to. */
+    /** Returns the NAT addresses that listeners use, as indices into the BPF map {@code sources}. */
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
         List.of(services, ranges)

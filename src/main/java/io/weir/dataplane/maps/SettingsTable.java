@@ -40,8 +40,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Writes the settings that the data path needs before its first packet. If the flow table was created for a
-     * different :max-connections than {@code sizes} has, the table keeps its existing flow limits.
+     * Writes the settings that the data path needs before its first packet. The flow limits come from {@code sizes}.
+     * However, an existing flow table keeps its limits if it was sized for a different :max-connections.
      *
      * @param buckets the number of buckets in the existing flow table
      */
@@ -207,8 +207,10 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * @param special a bit mask of the interfaces that strip VLAN tags or are bond members; see the map {@code links}
-     * @param slots a cache of the map {@code local_macs}, indexed by {@link NodeAbi#localMacSlot}
+     * Writes the settings that describe this host's interfaces.
+     *
+     * @param special a bit mask of the interfaces that strip VLAN tags or belong to a bond; see the map {@code links}
+     * @param slots cached entries of the map {@code local_macs}. {@link NodeAbi#localMacSlot} gives each entry's index
      */
     void writeLinks(int special, long[] slots) {
         write(NodeAbi.Settings.SPECIAL_INTERFACES, special);

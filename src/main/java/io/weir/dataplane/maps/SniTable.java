@@ -48,9 +48,11 @@ final class SniTable {
     }
 
     /**
-     * Notes that a proxy may have been removed along with its listener, leaving its SNI counters behind. The next write
-     * of an SNI route deletes such counters. A configuration change removes all listeners before it removes any route,
-     * so one cleanup covers the whole change.
+     * Notes that a listener was removed. Its proxy may be gone too, and may have left SNI counters behind. Those
+     * counters are deleted the next time that an SNI route is added or removed.
+     *
+     * <p>One such cleanup is enough for a whole configuration change, because the change removes listeners first and
+     * routes afterwards.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;

@@ -25,7 +25,10 @@ interface EarlierFlows {
     /** Whether this flow is still established in the pre-upgrade maps. Also true if the maps cannot tell. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
-    /** Returns a flow reader for these maps. The format differs between Weir versions; the map names identify it. */
+    /**
+     * Returns a flow reader for these maps. Weir versions store flows in different formats. The names of the maps show
+     * which format is in use.
+     */
     static EarlierFlows in(MapSets.Opened source) {
         return source.maps().containsKey(MapShape.FLOWS) ? RecordedFlows.in(source) : new PairedFlows(source.maps());
     }

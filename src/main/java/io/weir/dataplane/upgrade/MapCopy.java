@@ -111,8 +111,8 @@ final class MapCopy {
     }
 
     /**
-     * Copies counters into a map that is not in use yet. Fields that were excluded from the copy when this object was
-     * created keep the values that they have in the destination map.
+     * Copies counters into a map that is not in use yet. Skipped fields (see {@link #between}) keep their values in the
+     * destination map.
      */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {

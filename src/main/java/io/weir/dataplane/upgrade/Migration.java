@@ -35,16 +35,21 @@ import java.util.function.Predicate;
  * <p>The second pass does not copy established flows again, because that could revive a flow that ended after the
  * switch. As a result, the copy of a busy flow may lack its last second of updates.
  *
- * <p>Flow expiry is paused during the copy. Maps of another Weir version cannot be paused, so {@link #closeEnded}
- * handles the flows that expire in them.
+ * <p>Flow expiry is paused during the copy. That is not possible if the old maps belong to another Weir version. Flows
+ * can then expire in the old maps, and {@link #closeEnded} closes their copies.
  */
 final class Migration {
 
     /**
-     * The maps that an upgrade does not copy entry by entry. Flows, with their counters and source ports, are inserted
-     * by the new BPF programs instead. Caches and scratch maps are refilled by the kernel or by this process. Rate
-     * limits restart with full token buckets. Packet counts by reason code are dropped, because the codes may differ
-     * between versions. Replicated flows are resent by the peers.
+     * The maps that an upgrade does not copy directly.
+     *
+     * <ul>
+     *   <li>The new BPF programs insert the flows, with their counters and source ports.
+     *   <li>The kernel or this process refills the caches and scratch maps.
+     *   <li>Rate limits restart with full token buckets.
+     *   <li>Packet counts by reason code are dropped, because the codes may differ between versions.
+     *   <li>The peers resend the replicated flows.
+     * </ul>
      */
     private static final Set<String> NOT_COPIED = Set.of(
             MapShape.FLOWS,
@@ -165,8 +170,8 @@ final class Migration {
     }
 
     /**
-     * Whether a flow has ended and need not be copied. False for a flow that an operator has deleted, because the new
-     * data path must keep rejecting its packets.
+     * Whether a flow has ended and need not be copied. A flow that an operator has deleted must still be copied, so
+     * that the new data path keeps rejecting its packets.
      */
     private static boolean isForgotten(EarlierFlow flow) {
         return flow.state() == FlowState.REPLACED && (flow.flags() & FlowAbi.FLOW_DELETED) == 0;
@@ -207,8 +212,8 @@ final class Migration {
     }
 
     /**
-     * Returns a supplier of the current time in jiffies. Each copied flow is written with the current time, and a copy
-     * takes seconds, so the time cannot be read just once.
+     * Returns a supplier of the current time in jiffies. Writing a flow requires the current time. Copying all flows
+     * takes seconds, so a time that was read once at the start would become outdated.
      */
     private LongSupplier clock() {
         long began = commands.now();
@@ -221,8 +226,9 @@ final class Migration {
      * Closes the flows that expired in the old maps after they had been copied to the new table. Call {@link #complete}
      * on all migrations first.
      *
-     * <p>A flow counts as expired if no old map has it any more. That test would wrongly close flows that began in the
-     * new table. So this method does nothing if the new table was already in use before the copy.
+     * <p>A flow counts as expired if it is in the new table but in no old map. If the new table was already in use
+     * before the copy, live flows may have begun there, and no old map has those either. This method then does nothing,
+     * so that it does not close them by mistake.
      *
      * @param earlier the migrations from all old sets of maps. There can be several sets after an interrupted upgrade
      * @param switched the time when the new programs began to replace the old ones, in jiffies

@@ -139,7 +139,8 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    // The entry for the reply direction reuses its field "proxy" to store the ACK number's low bytes.
+                    // In the entry for replies, the field "proxy" holds no proxy id. It holds the low bytes of the ACK
+                    // number.
                     replied ? number(value, "proxy") : 0,
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,

@@ -63,8 +63,8 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     /**
-     * Whether a flow record can be read with the current layout. This is also true for Weir's third release. Its
-     * records lack only the field {@code probes}, which an upgrade does not read.
+     * Whether a stored flow record can be read with the current layout. The record may lack the field {@code probes},
+     * as it does in Weir's third release, because an upgrade does not read that field.
      */
     private static boolean isCurrentLayout(Layout record) {
         Layout current = FlowAbi.Flow.LAYOUT;

@@ -59,7 +59,10 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /** The second copy pass also covers this many seconds before the first pass, because the BPF clock lags. */
+    /**
+     * Flows are copied in two passes. The second pass copies the flows that were established since the first pass. It
+     * looks back this many extra seconds, because the BPF clock lags.
+     */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -132,7 +135,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Load the SNI program to create its maps. Ignore the returned error, which affects only SNI routes.
+            // refusal() loads the SNI program, which creates the program's maps. It returns an error if the kernel
+            // refuses the program. Ignore that error, because it affects only SNI routes.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -283,8 +287,9 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Shrinks the number of flows so that they fit into a smaller table. Deleted and timed-out flows normally stay in
-     * the table until it is full. This method sets the high watermark to 0, so that the expiry timer frees them now.
+     * Frees deleted and timed-out flows, so that the remaining flows fit into a smaller table. The expiry timer
+     * normally keeps such flows until the table is full. This method makes the table look full, by setting the high
+     * watermark to 0.
      *
      * <p>Waits until at most {@code room} flows are left, the whole table was scanned, or 20 seconds have passed.
      */

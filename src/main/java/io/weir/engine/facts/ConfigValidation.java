@@ -136,7 +136,7 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // The host name of a new route must have been looked up, even if the lookup found no address.
+            // Refuse a new route if its host name has not been looked up yet. A lookup that found no address is enough.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

@@ -78,9 +78,13 @@ public final class Decisions {
     }
 
     /**
-     * Returns the circuit breaker change to send to peers, if any. Changes that concern only this node are not sent.
-     * One such change is a circuit that opened because this host has no route to the target. The other is a circuit
-     * that closed because the breaker was disabled or the target was removed.
+     * Returns the circuit breaker change to send to peers, if any. Two changes are not sent, because they concern only
+     * this node:
+     *
+     * <ul>
+     *   <li>The circuit opened because this host has no route to the target.
+     *   <li>The circuit closed because the breaker was disabled or the target was removed.
+     * </ul>
      */
     private static Optional<Decision> circuit(ProxyTarget target, Circuit before, Circuit after, State state) {
         if (after instanceof Circuit.Open open) {

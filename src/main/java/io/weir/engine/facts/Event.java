@@ -187,8 +187,8 @@ public sealed interface Event {
      *
      * @param conditions the targets' runtime state. Health check results from peers are not included
      * @param overrides the interfaces that the operator attached (true) or detached (false)
-     * @param circuits the circuit breaker updates from the cluster that were already applied and must not be repeated
-     * @param drains the drain updates from the cluster that were already applied
+     * @param circuits the peers' circuit breaker updates that this node has applied. It must not apply them again
+     * @param drains the peers' drain updates that this node has applied
      * @param draining the peers that the unfinished drains were still waiting for
      */
     record Restored(
@@ -255,8 +255,8 @@ public sealed interface Event {
     record Discovered(Map<String, Listing> sources) implements Fact {}
 
     /**
-     * Reports that TCP connections replicated from a peer were stored, and asks for their targets to be added to this
-     * node's BPF target map. This node can take over a connection only if its target is in that map.
+     * Reports that this node has stored replicas of a peer's TCP connections. The engine then adds their targets to the
+     * BPF target map. This node can take over a connection only if the connection's target is in that map.
      *
      * @param targets the targets that are missing from the map
      */

@@ -73,14 +73,15 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> sort(proxy.name(), groups.next(), targets, needed, replaced));
-        // A drain applies to all groups of the proxy. Keep it while any group has replaced the target with a backup.
+        // A drain applies to all groups of the proxy. So do not end a target's drain while a backup still replaces that
+        // target in any group.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
 
     /**
-     * Sorts the targets of one group. A target that must serve traffic is added to {@code needed}. A target whose
-     * traffic a backup target has taken over is added to {@code replaced}.
+     * Classifies the targets of one group. A target is added to {@code needed} if it must serve traffic. It is added to
+     * {@code replaced} if a backup has taken over its traffic.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {

@@ -31,8 +31,9 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // An empty change means that the target's checks have stopped, so drop its result. The exception is a
-            // target that awaits its first check (status UNKNOWN): it may just have been removed and added again.
+            // "change" is empty if the target's checks have stopped. Drop the target's status then, unless it is
+            // UNKNOWN (not checked yet). Such a target may have been removed and added again, and in that case it must
+            // still wait for its first check.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -101,7 +102,7 @@ final class HealthFold {
 
         Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
         Map<ProxyTarget, HealthStatus> own = new HashMap<>(state.checks().own());
-        Set<ProxyTarget> seen = new HashSet<>(); // a target in several groups uses the first group's health check
+        Set<ProxyTarget> seen = new HashSet<>(); // if a target is listed twice, only its first entry counts
         for (Proxy proxy : desired.proxies()) {
             if (proxies.contains(proxy.name()) && proxy.isChecked(desired.settings())) {
                 proxy.targets().forEach(target -> {
@@ -166,7 +167,8 @@ final class HealthFold {
             } else if (after.isPresent() && isDown(before, state.checks().doubt(target))) {
                 backSince.put(target, now);
             } else if (state.checks().is(target, Status.UNKNOWN)) {
-                // This is the target's first check result. If it has a slow start pending, restart that from now.
+                // This is the target's first check result. If the target is in slow start, the slow start begins again
+                // now.
                 backSince.replace(target, now);
             }
         }
@@ -174,8 +176,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is certainly down. A peer's failure report counts only after this node has verified it.
-     * Otherwise a false report would trigger a needless slow start at the next passing check.
+     * Whether the target is certainly down. A peer's failure report counts only after this node has verified it. The
+     * reason is that a target begins slow start when it stops being down, and a false report must not cause that.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

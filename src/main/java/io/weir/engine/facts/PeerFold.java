@@ -31,7 +31,8 @@ final class PeerFold {
                 case HEALTH -> HealthFold.withoutReports(next, now);
                 case CIRCUIT -> withoutPeerCircuits(next, update.self());
                 case DRAIN -> withoutPeerDrains(next, update.self(), now);
-                // FORCED is an operator's health override. HealthTrust.stopSharing() removes those of the peers.
+                // FORCED is an operator's health override. The peers' overrides are removed elsewhere, by
+                // HealthTrust.stopSharing().
                 case FORCED -> next;
             };
         }

@@ -209,7 +209,10 @@ public record State(
                 steering);
     }
 
-    /** Lists all targets, including the former addresses of host names; empty until the configuration is known. */
+    /**
+     * Lists all targets. For a host name, this includes the addresses that it resolved to earlier. Returns empty until
+     * the configuration is known.
+     */
     public Optional<Set<ProxyTarget>> configuredTargets() {
         return desired.map(known -> ConfiguredTargets.of(known, observed));
     }

@@ -153,8 +153,8 @@ public record Image(
      *     connections
      * @param guarded the interfaces that drop packets addressed directly to a target instead of to a listener
      * @param maxConnections the connection limits of targets, by index
-     * @param retiring has a key for each interface that has lost its listeners, but stays attached for its open
-     *     connections. The value is the set of ids of the existing proxies that used to listen there
+     * @param retiring the interfaces that have lost their listeners, but stay attached for their open connections. Each
+     *     is mapped to the ids of the proxies that used to listen there. Deleted proxies are omitted
      */
     public record Parameters(
             Settings.Timeouts timeouts,

@@ -67,7 +67,8 @@ public final class ImageDiff {
                 Write.PutSlots::new);
         puts(installed.groups(), image.groups(), GROUPS, Write.PutGroup::new);
         Set<Integer> next = groupsOfNewUsers();
-        // Remove a group's obsolete IPv4 or IPv6 Maglev table before a new listener or route uses the group.
+        // A group may still have an obsolete Maglev table for IPv4 or IPv6. Remove that table now if a new listener or
+        // route is about to use the group. Otherwise new connections could be sent to the table's old targets.
         removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> next.contains(key.group()));
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {

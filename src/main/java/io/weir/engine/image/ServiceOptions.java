@@ -40,8 +40,8 @@ public record ServiceOptions(
         ProxyOptions proxyOptions) {
 
     /**
-     * The default wait for a TLS ClientHello. It allows for two retransmissions. Protocols in which the server speaks
-     * first, such as SMTP, are delayed by this time.
+     * The default timeout for a TLS ClientHello. It leaves the client time to retransmit the ClientHello twice. If the
+     * server speaks first, as in SMTP, each connection is delayed by the whole timeout.
      */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 

@@ -42,7 +42,10 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return edit.done();
     }
 
-    /** Returns the entries of {@code map} that differ from {@code other}. May also return some equal entries. */
+    /**
+     * Returns the entries of {@code map} that are missing from {@code other} or have a different value there. The
+     * result may also include entries that are equal in both maps.
+     */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();

@@ -44,7 +44,10 @@ final class Downtimes {
         return new Downtime(period.isDown(), period.totalMs(now), Optional.of(now - period.changedAt()));
     }
 
-    /** Records which targets went down or came up. Compares by identity, to skip unrelated state changes cheaply. */
+    /**
+     * Records which targets went down or came up. Compares the parts of the two states with {@code !=}, which is a
+     * cheap way to skip unrelated changes.
+     */
     void update(State before, State after) {
         Conditions earlier = before.conditions();
         Conditions conditions = after.conditions();
@@ -55,8 +58,9 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Forget the targets that were removed. Listing all configured targets is slow, so skip it if every tracked
-        // target still has a health result. Removing a target would also have removed its result.
+        // Forget the targets that were removed from the configuration. Listing all configured targets is slow, so first
+        // do a cheap test. A removed target loses its health result. So if every target in "periods" still has a
+        // result, none of them was removed.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.configuredTargets().ifPresent(periods.keySet()::retainAll);
         }

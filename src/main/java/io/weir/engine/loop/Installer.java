@@ -53,8 +53,9 @@ final class Installer {
     }
 
     /**
-     * Refuses a proxy's first SNI route if the kernel cannot load the SNI programs, because the proxy would then accept
-     * no connections. The configuration at startup is not checked, because refusing it would stop every proxy.
+     * Refuses to add a proxy's first SNI route if the kernel cannot load the SNI programs. With that route, the proxy
+     * would accept no connections. The configuration at startup is not checked, because refusing it would stop every
+     * proxy.
      *
      * @throws RefusedException if the change is refused
      */
@@ -98,7 +99,8 @@ final class Installer {
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // An attach has failed, so the change may be rolled back. Stay attached to the old interfaces.
+                // An attach has failed, so the configuration change may be rolled back. A rollback needs the old
+                // interfaces, so do not detach from them.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }

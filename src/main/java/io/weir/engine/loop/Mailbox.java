@@ -49,8 +49,9 @@ final class Mailbox {
     }
 
     /**
-     * Queues a fact. A merge copies both facts, so only facts with the same count are merged here, as in a merge sort.
-     * Merging each new fact with all earlier ones would take quadratic time if thousands of targets change at once.
+     * Queues a fact, and merges queue entries as a merge sort does: two single facts become a pair, two pairs become a
+     * group of four, and so on. Each merge copies both entries. So merging every new fact into one large entry would
+     * take quadratic time when thousands of targets change at once.
      */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());

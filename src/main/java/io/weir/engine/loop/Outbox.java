@@ -29,6 +29,6 @@ public interface Outbox {
     /** Sends the operator's health overrides. An empty value removes a target's override. */
     void forced(Map<ProxyTarget, Optional<Boolean>> overrides);
 
-    /** Sends the number of connections that this node still has to each drained target. */
+    /** For each drained target, sends the number of this node's remaining connections. */
     void counted(Map<ProxyTarget, Long> remaining);
 }

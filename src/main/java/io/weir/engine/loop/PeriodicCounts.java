@@ -36,7 +36,7 @@ final class PeriodicCounts {
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
 
-    /** The previous reading for circuit breakers, by target index. */
+    /** Each target's counters as they were last read for the circuit breakers, by target index. */
     private Map<Integer, Reading> previous = Map.of();
 
     /** The target indices and proxy ids in the BPF maps. A removed target is listed until its index is freed. */

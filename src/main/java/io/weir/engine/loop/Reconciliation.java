@@ -46,7 +46,7 @@ final class Reconciliation {
     /** Whether the network has changed and the data path's cached next hops have not been invalidated yet. */
     private boolean networkChanged;
 
-    /** The targets that replicated flows use. The next update of the BPF maps must give each of them an index. */
+    /** The targets of replicated flows. The next update of the BPF maps must give each of these targets an index. */
     private Event.ReplicasStored replicas = Event.ReplicasStored.NONE;
 
     private long countsAt = Long.MAX_VALUE;
@@ -70,7 +70,7 @@ final class Reconciliation {
         return state.links().isPresent();
     }
 
-    /** Returns the time of the next retry or counter reading. */
+    /** Returns when the next timer is due: either a retry, or a read of the data path's counters. */
     long nextAt() {
         long retryAt = Math.min(installer.retryAt(), backoff.failures() > 0 ? backoff.retryAt() : Long.MAX_VALUE);
         return Math.min(retryAt, countsAt);
@@ -111,9 +111,10 @@ final class Reconciliation {
     }
 
     /**
-     * Applies events to the state, starting with those from peers. Changes that came from peers must not be sent back.
-     * {@code peerUpdates} sends only the changes made since its last {@code begin()}, so that method is called again
-     * after the peers' events.
+     * Applies events to the state: first the events from peers, then the local ones.
+     *
+     * <p>Changes that came from peers must not be sent back to them. The second call of {@code peerUpdates.begin()}
+     * ensures this, because only changes made after the latest call are sent.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -178,8 +179,9 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            // Only the first batch may free the idle targets. Its commands can put those targets back into use, so the
-            // set "idle" is out of date for later batches.
+            // "idle" holds the removed targets that have no flows left, and can therefore be freed. Pass it only to the
+            // first batch of commands. That batch may put such a target back into use, and then a later batch must not
+            // free the target.
             Set<Integer> first = idle;
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
@@ -310,8 +312,9 @@ final class Reconciliation {
     }
 
     /**
-     * Returns the attach errors that make a command fail. Ignores interfaces that Weir chose by itself only to receive
-     * replies from targets. Those interfaces are optional, because Weir can also translate a reply at egress.
+     * Returns the attach errors that make a command fail. Weir attaches to some interfaces automatically, only to
+     * receive the targets' replies. Errors on those interfaces are ignored, because Weir can also translate a reply at
+     * egress.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

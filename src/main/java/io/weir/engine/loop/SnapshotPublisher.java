@@ -108,7 +108,8 @@ final class SnapshotPublisher {
 
     /**
      * Whether service discovery has removed the target. The engine keeps such a target's state for a while, but must
-     * publish no health notices for it. They could be false: a peer that stops checking a target reports it as healthy.
+     * publish no health notices for it. A peer reports a target as healthy when it stops checking that target, so such
+     * a notice could be false.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

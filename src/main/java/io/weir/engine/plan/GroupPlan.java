@@ -92,7 +92,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             for (Server server : servers) {
                 Target target = server.target();
                 List<Endpoint> endpoints = server.endpoints();
-                // Tunnel across IP families (such as IPv4 in IPv6) only if the target lacks the VIP's family.
+                // If the target has no address in the VIP's family, tunnel across families (such as IPv4 in IPv6).
                 if (vipFamily.isPresent()
                         && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
                     tunnelled.addAll(endpoints);

@@ -74,11 +74,16 @@ public final class Hooks {
      * Returns the interfaces that Weir must attach to in order to see the targets' replies.
      *
      * <p>A target on this host is a special case. Its replies normally go to the client's address, so Weir sees them as
-     * they leave the host. With source NAT, they can go to a local address instead, and then pass only over lo. Two
-     * kinds of flow therefore need lo: flows between IPv4 and IPv6, and source NAT flows taken over from a peer.
+     * they leave the host. With source NAT, the replies can go to a local address instead. They then pass only through
+     * the loopback interface, so Weir must attach to it. This happens for two kinds of flow:
      *
-     * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, lo is detached. Open connections
-     * between IPv4 and IPv6 to a target on this host then hang.
+     * <ul>
+     * <li>flows that are translated between IPv4 and IPv6
+     * <li>source NAT flows that this node has taken over from a peer
+     * </ul>
+     *
+     * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from the loopback
+     * interface. Translated connections that are still open to a target on this host then hang.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -86,8 +91,8 @@ public final class Hooks {
         if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A peer cannot reach a target on this host's 127.0.0.1 or ::1, so no flow to such a target is ever taken over
-        // from a peer. Such a target therefore needs lo only for flows between IPv4 and IPv6.
+        // For a target at 127.0.0.1 or ::1, attach to the loopback interface only if a proxy translates between IPv4
+        // and IPv6. Takeovers do not matter here: peers cannot reach this target, so they have no flows to it.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
@@ -95,7 +100,10 @@ public final class Hooks {
         return names;
     }
 
-    /** Whether Weir attaches to this interface only because the routing table shows that replies arrive on it. */
+    /**
+     * Whether this interface was chosen automatically, and only to receive the targets' replies. The automatic choice
+     * is based on the routing table.
+     */
     public static boolean isOnlyFound(State state, ReplyPaths replies, String name) {
         return state.desired().orElseThrow().settings().replyInterfaces().isEmpty()
                 && Set.of(Purpose.REPLY).equals(purposes(state, replies).get(name));
@@ -118,7 +126,10 @@ public final class Hooks {
                 || state.desired().orElseThrow().settings().replyInterfaces().isPresent();
     }
 
-    /** Keeps the previous process's attachments until it is known which interfaces receive replies. */
+    /**
+     * Keeps the interfaces attached that the previous process left attached. This is needed at startup, while Weir does
+     * not yet know on which interfaces the targets' replies arrive.
+     */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {

@@ -41,7 +41,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether the BPF maps ({@code installed}) match this plan, and therefore contain no id unknown to the plan. */
+    /** Whether the BPF maps ({@code installed}) match this plan. If so, the plan knows every id in the maps. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

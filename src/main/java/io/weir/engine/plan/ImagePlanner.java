@@ -29,8 +29,10 @@ import java.util.stream.Stream;
 
 /**
  * Computes the desired contents of the BPF maps (the "image") from the engine's state, without side effects. Each
- * instance computes one update. Unchanged proxies keep their previous results. New and changed proxies get ids and
- * Maglev tables. After that, the ids and tables of removed proxies are released.
+ * instance computes one update.
+ *
+ * <p>Unchanged proxies keep their previous results. The planner first gives ids and Maglev tables to new and changed
+ * proxies. Then it releases the ids and tables of removed proxies.
  */
 public final class ImagePlanner {
 
@@ -133,7 +135,10 @@ public final class ImagePlanner {
         forEachUse(proxyParts.proxies().removed(), proxyParts.routes().removed(), groups::release);
     }
 
-    /** Calls the visitor for each reference to a target group: once per proxy, and once per map key of each route. */
+    /**
+     * Calls the visitor once for each use of a target group. A proxy uses its default group once. A route uses its
+     * group once for each key that the route has in the BPF map.
+     */
     private static void forEachUse(List<ProxyPart> proxies, List<RoutePart> routes, Consumer<GroupKind> visitor) {
         proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
         routes.forEach(

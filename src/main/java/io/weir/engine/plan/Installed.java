@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  *
  * @param image the contents of the BPF maps. An id is not reused while it appears in these maps
  * @param idleTargets the indices of targets without flows
- * @param replicaTargets the targets that replicated TCP connections use, and that still need a map index
+ * @param replicaTargets the targets that still need a map index because replicated TCP connections go to them
  * @param oldestFlows supplies the age of each proxy's oldest flow, by proxy id. Each call scans the flow table
  * @param checksRetiring true to look for remaining connections on interfaces whose listeners were removed
  */

@@ -78,8 +78,9 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns {@code targets} plus the indices of all targets that the configuration does not list. A flow taken over
-     * from a peer can use such a target. The flow's listener port is unknown, so every port must wait for it to end.
+     * Returns {@code targets} plus the indices of all targets that the configuration does not list. A flow that was
+     * taken over from a peer can use such a target. It is unknown which listener port that flow uses. So the ports of
+     * all removed listeners must stay marked until the flow has ended.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -129,8 +130,8 @@ final class ListenerPorts {
      * Rebuilds the listeners' port ranges from the BPF maps after a restart. The maps store flags for each single port,
      * so adjacent ports with equal flags are merged into one range.
      *
-     * <p>The maps also record which blocks of 1,024 ports overlap a range (see {@link #ranges}). A port outside those
-     * blocks never starts a range.
+     * <p>The maps also have one bit for each block of 1,024 ports, which says whether the block may contain a range
+     * (see {@link #ranges}). If the bit is not set, the block's ports are restored as single ports.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

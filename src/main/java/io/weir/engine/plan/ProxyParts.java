@@ -73,8 +73,8 @@ final class ProxyParts {
     }
 
     /**
-     * Returns the indices of the targets that this planning run has claimed (marked as in use), by listener port range.
-     * Target groups that are unchanged since the previous run claim nothing, so they are not included.
+     * Returns the indices of the targets that this planning run has marked as in use, grouped by the listener's port
+     * range. The run does not mark the targets of unchanged groups, so the result omits them.
      */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;
@@ -251,7 +251,7 @@ final class ProxyParts {
          * Computes the target indices and Maglev tables of a target group. Returns {@code last} if nothing has changed.
          *
          * @param last the previous result for this group, if any
-         * @param same whether {@code served} has the same value as when {@code last} was computed
+         * @param same false if {@code served} has changed since {@code last} was computed
          * @param served whether a listener or route uses the group; an unused group gets no Maglev tables
          */
         private GroupPart group(

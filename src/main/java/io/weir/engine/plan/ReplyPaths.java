@@ -10,7 +10,7 @@ import java.util.Set;
 /**
  * Counts how many targets send their replies through each interface.
  *
- * @param paths the interface of each target. It is kept to detect whether the counts are out of date
+ * @param paths the interface of each target when the counts were made. If that map is replaced, they are recomputed
  * @param targets the number of targets, by interface name; see also {@link #LOOPBACK_ADDRESS}
  */
 public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {

@@ -16,9 +16,13 @@ import java.util.stream.Stream;
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
  *
- * <p>A flow does not store its interface, so this class has to guess. It considers only flows that began before the
- * interface lost its last listener. Such a flow keeps the interface attached if the flow's proxy once listened there,
- * or if that proxy has been deleted.
+ * <p>A flow does not store its interface, so this class has to guess. A flow keeps an interface attached if both of
+ * these conditions hold:
+ *
+ * <ul>
+ *   <li>The flow began before the interface lost its last listener.
+ *   <li>The flow's proxy once listened on the interface, or has been deleted.
+ * </ul>
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
@@ -115,8 +119,9 @@ public record Retirements(
     /**
      * Returns the attachments of the interfaces that stay attached only for old connections, by interface name.
      *
-     * <p>If the configuration demands a specific XDP mode, these interfaces keep their current mode. Their drivers
-     * might refuse the new mode, and the configuration would then fail because of an interface that it no longer uses.
+     * <p>These interfaces do not switch to a newly configured XDP mode, because their drivers might not support it. The
+     * new configuration would then fail because of an interface that it does not even use. They do switch to {@code
+     * AUTO} or {@code TC}, which work with every driver.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.desired().orElseThrow().settings().xdpMode();

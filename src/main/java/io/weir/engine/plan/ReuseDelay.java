@@ -30,8 +30,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the indices of the targets to check for remaining flows. These are the removed targets, and the targets
-     * of removed listeners, whose reuse delay has passed. They now wait only for their last flow to end.
+     * Returns the indices of the targets that wait only for their last flow to end. A target is included if it was
+     * removed, or one of its listeners was removed, and the reuse delay has passed since that removal.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

@@ -13,7 +13,10 @@ sealed interface RoutePart {
 
     GroupPart group();
 
-    /** Returns the route's BPF map keys, except keys that an earlier route uses. Empty if the proxy has no listener. */
+    /**
+     * Returns the route's keys in the BPF map. If two routes have the same key, only the earlier route lists it. The
+     * list is empty if the proxy has no listener.
+     */
     List<? extends Match> keys();
 
     record OfSource(SourceRoute route, GroupPart group, List<RouteKey> keys, RouteStatus status) implements RoutePart {}

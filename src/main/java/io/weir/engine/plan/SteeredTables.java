@@ -29,8 +29,8 @@ public final class SteeredTables {
     private SteeredTables() {}
 
     /**
-     * Returns the exact effective weights of a group's targets. IPv4 and IPv6 clients have separate lookup tables, so
-     * the list has two elements if their weights differ. The group must not use session persistence.
+     * Returns the exact effective weights of a group's targets. The list normally has one map. It has two maps if the
+     * weights differ between the lookup tables for IPv4 and IPv6 clients. The group must not use session persistence.
      */
     public static List<Map<Endpoint, Integer>> weights(Group group, Proxy proxy, State state) {
         WeightInputs weighing =

@@ -68,9 +68,9 @@ final class TargetNumbers {
     }
 
     /**
-     * Makes sure that the target of a TCP connection replicated from a peer has an index, if the map has room. The
-     * index is claimed and released at once. If this node's configuration lacks the target, it is thus treated like a
-     * removed target, which keeps its index until its flows have ended.
+     * Gives an index to the target of a replicated TCP connection, if the map has room. This node's configuration may
+     * not contain the target. The index is therefore claimed and then released at once. Such a target then counts as
+     * removed, and a removed target keeps its index until its flows have ended.
      */
     void retain(Endpoint endpoint) {
         if (isKnown(endpoint) || nextFree() < CAPACITY - RESERVED) {

@@ -35,7 +35,10 @@ public final class TrialPlan {
         return shortage(desired, Map.of());
     }
 
-    /** Like {@link #shortage(Desired)}, but counts each host name as one address. Empty if there are no names. */
+    /**
+     * Like {@link #shortage(Desired)}, but includes the targets with host names. Assumes that each name resolves to one
+     * address. Returns empty if everything fits, or if the configuration has no host names.
+     */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

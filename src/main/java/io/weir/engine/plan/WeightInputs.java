@@ -32,9 +32,13 @@ record WeightInputs(
     }
 
     /**
-     * Whether only the client's address is hashed to select a target. This is also true for a proxy with a hashing
-     * algorithm and a persistence table. A client's parallel connections then reach the same target, even before the
-     * table has an entry for the client.
+     * Whether only the client's address is hashed to select a target. This is true in two cases:
+     *
+     * <ul>
+     *   <li>The target group sets {@code :session-persistence}.
+     *   <li>The proxy has a hashing algorithm and a persistence table. A client's parallel connections then reach the
+     *       same target, even before the table has an entry for the client.
+     * </ul>
      *
      * @param isPersistent whether the target group sets {@code :session-persistence}
      */

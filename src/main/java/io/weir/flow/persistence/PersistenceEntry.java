@@ -20,9 +20,12 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for the same client. The newer entry determines the server and the age. It normally determines
-     * the expiry time too. But the later of the two expiry times applies if both entries have the same server address,
-     * or if the newer entry has no server because an operator has cleared it.
+     * Merges two entries for the same client. The result is normally the newer entry. In two cases, the result also
+     * takes the later of the two expiry times:
+     * <ul>
+     * <li>Both entries have the same server address.
+     * <li>The newer entry has no server, because an operator has cleared it.
+     * </ul>
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;

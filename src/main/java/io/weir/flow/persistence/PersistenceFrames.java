@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.stream.Gatherers;
 
 /**
- * The wire format of persistence entries. A frame starts with a version byte whose top bit is set, which tells it
- * apart from flow frames. The entries follow, with sizes in bytes:
+ * The wire format of session persistence entries. A frame starts with a version byte. Its top bit is set in persistence
+ * frames, and clear in flow frames. The entries follow. Each entry has these fields, with their sizes in bytes:
  *
  * <pre>
  * group (4)  client's address  prefix length (1)  server's address  [port (2)]  age (4)  time left (4)

@@ -66,8 +66,8 @@ public final class BpfLink implements AutoCloseable {
     }
 
     /**
-     * Attaches a program to TCX, ahead of all existing programs, because they could consume its packets. Kernels
-     * without TCX fail with EINVAL; use {@link TcFilter} there.
+     * Attaches a program to TCX. The program is placed first, so that no other program can consume packets before it
+     * runs. Kernels without TCX fail with EINVAL; use {@link TcFilter} there.
      */
     public static BpfLink tcx(BpfProgram program, int interfaceIndex, TcDirection direction) {
         return create(

@@ -228,7 +228,8 @@ public final class BpfMap implements AutoCloseable {
             boolean more = nextKey(MemorySegment.NULL, next);
             while (more) {
                 key.copyFrom(next);
-                // Read the next key first. The visitor may delete this key, and nextKey() of a missing key starts over.
+                // Read the next key before the visitor runs, because the visitor may delete the current key. Given a
+                // deleted key, nextKey() would go back to the first key of the map.
                 more = nextKey(key, next);
                 if (lookup(key, value) && !visitor.test(key, value)) {
                     return;

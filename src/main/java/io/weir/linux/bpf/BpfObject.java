@@ -28,7 +28,10 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The verifier log size: the most that Linux 5.1 allows. Before Linux 6.4, a longer log loses its end. */
+    /**
+     * The size of the verifier's log buffer, which is the maximum that Linux 5.1 allows. If the log does not fit,
+     * kernels before 6.4 cut off its end.
+     */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =

@@ -46,7 +46,8 @@ public final class KernelProbes {
         if (result >= 0) {
             new BpfProgram(result).close();
         }
-        // The kernel returns EINVAL if it lacks TC programs, and ENOSYS if it lacks BPF. Other errors prove nothing.
+        // Two errors show a missing feature, not a missing permission: EINVAL (the kernel has no TC programs) and
+        // ENOSYS (it has no BPF). After any other error, the probes cannot be trusted.
         return result >= 0 || result == -Errno.EINVAL || result == -Errno.ENOSYS
                 ? Optional.of(new KernelProbes())
                 : Optional.empty();

@@ -50,7 +50,8 @@ public final class KernelTypes {
         Object helpers = libbpfPointer("btf__type_by_id", ADDRESS, JAVA_INT).checkErrno("reading a type", kernel, id);
         libbpfInt("btf__add_type", ADDRESS, ADDRESS, ADDRESS).check("copying a type", copy, kernel, helpers);
         MemorySegment name = arena.allocateFrom(X86_ONLY);
-        if (find.call(kernel, name, BtfType.STRUCT) > 0) { // copy no fields: BPF code only tests for the struct
+        if (find.call(kernel, name, BtfType.STRUCT) > 0) {
+            // Add the struct without its fields, because the BPF code checks only whether the struct exists.
             libbpfInt("btf__add_struct", ADDRESS, ADDRESS, JAVA_INT).check("adding a struct", copy, name, 0);
         }
     }

@@ -29,7 +29,8 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
             boolean isReached = folders.stream().allMatch(Entry::othersEnter);
             return new FileAccess(
                     isReached && found.get().othersRead(),
-                    replaceable(folders(file.toAbsolutePath().normalize())) // the path may contain symlinks
+                    // Symlinks can make the given path differ from the real path, so check the parents of both.
+                    replaceable(folders(file.toAbsolutePath().normalize()))
                             .or(() -> replaceable(folders))
                             .or(() -> Optional.of(real)
                                     .filter(_ -> isReached && found.get().othersWrite())));

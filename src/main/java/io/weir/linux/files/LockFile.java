@@ -121,8 +121,9 @@ public final class LockFile {
     /**
      * Finds the process that holds a lock. Each line of /proc/locks ends with the pid, device:inode, first byte and
      * last byte: {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
-     * The device is not compared, so a process could fake a match by locking the same inode number on another file
-     * system. Untrusted processes are therefore ignored.
+     *
+     * <p>This method compares the inode number, but not the device. So an attacker could pose as the holder by locking
+     * a file with the same inode number on another file system. To prevent that, untrusted processes are ignored.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

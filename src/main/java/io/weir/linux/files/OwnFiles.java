@@ -93,7 +93,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Overrides the umask for a new path under /run/weir, because the scripts of other users must read that path. */
+    /** Lets other users read a new path under /run/weir, whatever the umask is. Their scripts need these paths. */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
             Files.setPosixFilePermissions(created, permissions);

@@ -62,8 +62,10 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether this user runs the Weir service, judging by the owner of /run/weir. The owner can be trusted, because
-     * only root can set it. Files that root creates for the service must stay accessible to this user.
+     * Whether the Weir service runs as {@code user}. The service's user is taken to be the owner of /run/weir. That is
+     * safe, because only root can set the owner.
+     *
+     * <p>When root creates a file for the service, the service's user must still be able to access it.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

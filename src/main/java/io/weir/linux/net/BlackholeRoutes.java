@@ -19,7 +19,7 @@ public record BlackholeRoutes(int metric) {
 
     private static final int NLM_F_EXCL = 0x200;
 
-    /** The routing protocol id that marks Weir's routes. /etc/iproute2/rt_protos assigns it to no routing daemon. */
+    /** The routing protocol id that marks Weir's routes. This id is unassigned in /etc/iproute2/rt_protos. */
     private static final int PROTOCOL = 87;
 
     /** Returns the routes with this instance's protocol id and metric, from all routing tables. */

@@ -23,7 +23,10 @@ public final class SourcePrefixes {
 
     private SourcePrefixes() {}
 
-    /** Returns a host route for each NAT source address inside {@code :source-networks}, followed by those networks. */
+    /**
+     * Returns the prefixes to announce. First come the host routes for this node's NAT source addresses that lie in
+     * {@code :source-networks}. Then come the source networks themselves.
+     */
     public static List<Cidr> of(Desired desired) {
         Settings settings = desired.settings();
         if (settings.sourceNetworks().isEmpty()) {

@@ -92,9 +92,9 @@ public final class ConnectionResets {
         serving.keySet().stream()
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
-        // Reset a target's connections when the target fails, and again whenever it gains connections. The exception is
-        // a failed target that gets new connections as a last resort, because no target is healthy. Those new
-        // connections are reset only when the target stops being a last resort.
+        // Reset a target's connections when the target fails, and again whenever its connection count rises.
+        // If no target is healthy, Weir sends new connections to a failed target as a last resort. Do not reset those
+        // connections yet. Reset them when the target is no longer used as a last resort.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)

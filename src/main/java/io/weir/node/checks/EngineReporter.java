@@ -52,9 +52,9 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // The engine's localFaults() lists the targets that are unhealthy only because this host has no route or link
-        // to them. Report the failure again if that list is wrong about this target. The cause of the failure may have
-        // changed, or a restart may have cleared the list.
+        // A "local fault" means that this host has no route or link to the target. The engine records which targets are
+        // unhealthy for that reason. If its record disagrees with this failure, send the failure to the engine again.
+        // That happens when the cause of the failure changes, or when a restart has cleared the record.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

@@ -31,7 +31,10 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** When {@link #down} exceeds this size, targets that service discovery has removed are dropped from the set. */
+    /**
+     * The size above which {@link #down} is cleaned up. The cleanup drops the targets that service discovery has
+     * removed.
+     */
     private static final int REMEMBERED = 1_024;
 
     private final Engine engine;

@@ -112,8 +112,10 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Sets the host names of targets, which are then resolved periodically. A route may also use a host name to match a
-     * client's address. The addresses of those names are only saved in the cache file.
+     * Sets the host names of the targets. This class then resolves these names periodically.
+     *
+     * <p>A source route can also contain a host name, to match clients. Such a name is not resolved periodically here.
+     * Its current addresses are only saved in the cache file.
      */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Map<String, Duration> hosts = refreshIntervals(
@@ -150,7 +152,10 @@ final class NameLookups implements AutoCloseable {
             results.tell(status);
         }
 
-        /** Reports the last known addresses. They may come from the cache file, which the engine does not read. */
+        /**
+         * Reports the last known addresses to the engine, although the lookup has failed. The engine may not have them
+         * yet, because they may come from the cache file, which the engine does not read.
+         */
         @Override
         public void failed(NameStatus status) {
             if (!status.isUnresolved()) {
@@ -193,9 +198,11 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Returns a host name's addresses. {@code host} may instead name SRV records or a target file, as in
-     * {@code srv:_pg._tcp.example.com}. The result is then empty, because service discovery loads those targets and
-     * reports them to the engine itself.
+     * Returns the addresses of a host name.
+     *
+     * <p>{@code host} can also be a source for service discovery: SRV records ({@code srv:_pg._tcp.example.com}) or a
+     * target file. In that case the result is empty, because service discovery loads the targets and reports them
+     * directly to the engine.
      */
     List<IpAddress> resolve(String host) {
         if (TargetSource.parse(host).isPresent()) {

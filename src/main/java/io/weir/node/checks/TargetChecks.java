@@ -159,7 +159,7 @@ final class TargetChecks implements AutoCloseable {
         shared.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
-            prober.setTargets(remaining, absent, results::status); // also stops checking all other targets
+            prober.setTargets(remaining, absent, results::status); // stops the checks that are not in "remaining"
         }
     }
 

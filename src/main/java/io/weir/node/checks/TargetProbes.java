@@ -54,8 +54,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile boolean hasFirstResults;
 
     /**
-     * The targets that the proxies with service discovery had at startup. Readiness does not wait for the checks of
-     * targets that are discovered later, because new targets may keep arriving.
+     * The initial targets of all proxies that use service discovery. Readiness does not wait for the checks of targets
+     * that are discovered later, because new targets may keep arriving.
      */
     private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 

@@ -21,8 +21,8 @@ import java.util.Optional;
  * <p>The pause starts at 1 s, because a late {@code take} of the previous master may still move the addresses away. The
  * pause then doubles up to 10 s. The calls never stop, because a split brain can also move the addresses away.
  *
- * <p>The pause stays long, so that neither a failing API nor two competing masters exhaust the API's rate limit. The
- * only exception is a single short pause to verify a {@code take}.
+ * <p>A failure does not reset the pause to 1 s. Otherwise a failing API, or two competing masters, could exhaust the
+ * API's rate limit. As an exception, a single 1 s pause is used to verify a {@code take} quickly.
  */
 final class HookSchedule {
 
@@ -58,8 +58,8 @@ final class HookSchedule {
     }
 
     /**
-     * Returns the hook's current error. It is no error if the hook reports that the addresses are routed elsewhere
-     * before this node has tried to take them.
+     * Returns the hook's current error. Before this node has called {@code take}, the addresses may well be routed
+     * elsewhere. So a negative answer from {@code status} does not count as an error until then.
      */
     Optional<String> failure() {
         return failure;
@@ -93,7 +93,10 @@ final class HookSchedule {
         }
     }
 
-    /** Records that the call that was due gave no exit code. For {@code status}, that is an error, not an answer. */
+    /**
+     * Records that the hook gave no exit code. If the command was {@code status}, this counts as an error of the hook,
+     * because it is still unknown where the addresses are routed.
+     */
     void unanswered(String why, long now) {
         if (next == Call.STATUS) {
             failure = Optional.of("'status' fails (" + why + ")");

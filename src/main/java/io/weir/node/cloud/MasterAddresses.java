@@ -19,10 +19,11 @@ import java.util.stream.Stream;
  * Selects the VIPs and source addresses that this node owns as the master.
  *
  * <ul>
- * <li>A single node, or the master of all VRRP instances: all of them. A routed VIP need not be on an interface.
- * <li>The master of some instances, or a node with a peer but without {@code :vrrp-notify-fifo}: those that are on this
- *     host's interfaces.
- * <li>Any other node: none.
+ * <li>A node without peers owns all the addresses. So does the master of all VRRP instances. This includes routed VIPs,
+ *     which need not be on an interface.
+ * <li>The master of only some VRRP instances owns the addresses that are on this host's interfaces. So does a node that
+ *     has a peer but no {@code :vrrp-notify-fifo}, and therefore does not know its role.
+ * <li>Any other node owns no addresses.
  * </ul>
  */
 public final class MasterAddresses {
@@ -39,7 +40,7 @@ public final class MasterAddresses {
     /**
      * @param hasVrrpSocket whether a VRRP daemon runs on this host
      * @param nodes supplies the fixed addresses of the cluster's nodes, which never move
-     * @param started the current time, in milliseconds since 1970
+     * @param started the time at which the node started, in milliseconds since 1970
      */
     public MasterAddresses(
             Supplier<Map<String, VipRole>> roles,
@@ -58,7 +59,8 @@ public final class MasterAddresses {
         ControlPlane control = desired.settings().control();
         boolean isVrrpRunning = hasVrrpSocket.getAsBoolean();
         hasSeenVrrp |= isVrrpRunning;
-        // If keepalived was killed, its role and addresses remain on this host, but the peer is now the master.
+        // If keepalived has stopped, the peer is now the master, so this node owns no addresses. Do not trust the last
+        // VRRP role or the interfaces' addresses: a killed keepalived leaves both unchanged.
         if (hasSeenVrrp && !isVrrpRunning) {
             return List.of();
         }
@@ -66,8 +68,9 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> all = roles.get().values();
-        // A role from before this process started may be stale, because keepalived may have been killed since then. So
-        // count such a role only if keepalived is running now.
+        // Count the VRRP instances in which this node is the master. A role that was reported before this process
+        // started may be stale, because keepalived may have been killed since. Trust such a role only if keepalived is
+        // running now.
         long masters = all.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
                 .count();

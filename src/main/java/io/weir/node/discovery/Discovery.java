@@ -51,12 +51,12 @@ public final class Discovery implements AutoCloseable {
     /** How long a poll waits for the sources to be read. A later poll collects the results of slower reads. */
     private static final Duration POLL_WAIT = Duration.ofMillis(50);
 
-    /** How long {@link #load} waits for the sources to be read, and then again for their host names to resolve. */
+    /** The timeout for each of the two steps of {@link #load}: reading the sources, and resolving host names. */
     private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
     /**
-     * How long a target file or SRV name stays watched although the running configuration does not use it. Watching
-     * starts while a configuration change is being prepared, and must last until that change is applied.
+     * How long an unused target file or SRV name stays watched. Weir starts watching a new source while it prepares a
+     * configuration change. The source counts as unused until the change is applied, and must stay watched until then.
      */
     private static final Duration UNUSED = Duration.ofMinutes(1);
 
@@ -157,9 +157,10 @@ public final class Discovery implements AutoCloseable {
     }
 
     /**
-     * Reads the sources that are not in use yet, waits for their lookups, and reports the lists to the engine. Host
-     * names in {@code hostsAndSources} are ignored.
+     * Reads the sources that are not in use yet, and waits for the host names in them to resolve. Then reports the
+     * target lists to the engine.
      *
+     * @param hostsAndSources target files, SRV names and plain host names. The plain host names are skipped
      * @return the sources that still have no list, each with the reason
      */
     public Map<String, String> load(Collection<String> hostsAndSources) {
@@ -205,8 +206,10 @@ public final class Discovery implements AutoCloseable {
     }
 
     /**
-     * Starts watching the sources. A source is read at once, unless it is already both watched and part of the running
-     * configuration. Returns the sources that are read at once.
+     * Starts watching the sources, and begins to read those that are not in use yet. A source is in use if it is
+     * already watched and is part of the running configuration.
+     *
+     * @return the sources that were not in use
      */
     private synchronized List<WatchedSource> watch(List<TargetSource> sources) {
         if (!isStarted && !isClosed) {

@@ -75,8 +75,10 @@ final class Entries {
     }
 
     /**
-     * Adjusts an SRV record's weight when a record of the same priority has weight 0. RFC 2782 gives weight 0 "a very
-     * small chance", so 0 becomes 1 and the largest weight is scaled to at least 100. All-zero weights become equal.
+     * Adjusts an SRV record's weight. Used when some record of the same priority has weight 0.
+     *
+     * <p>RFC 2782 gives such a record "a very small chance" of being selected. So weight 0 becomes 1, and the other
+     * weights are scaled until the largest is at least 100. If all weights are 0, each record gets the default weight.
      */
     private static int adjustForZero(int weight, int largest) {
         return largest == 0

@@ -11,9 +11,12 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Reads a changed file only after it has stayed the same for one poll, because its writer may not have finished. The
- * exception is a file that has a new inode at every poll: it is being replaced by renaming, so it is complete. Polling,
- * unlike inotify, follows every symbolic link on the path and works on network file systems. Not thread-safe.
+ * Polls a file for changes. Not thread-safe.
+ *
+ * <p>A changed file may still be incomplete, so it is read only when the next poll finds no further change. The
+ * exception is a file that has a new inode at every poll. Its writer replaces it by renaming, so it is always complete.
+ *
+ * <p>Unlike inotify, polling follows every symbolic link on the path and works on network file systems.
  */
 final class PolledFile {
 

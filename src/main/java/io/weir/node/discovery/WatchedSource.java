@@ -33,7 +33,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Watches one source, and keeps its last good list after any failure. Times are in milliseconds. Not thread-safe. */
+/**
+ * Watches one source of targets: a file or an SRV record. If reading the source fails, the last good list of targets
+ * stays in use. Times are in milliseconds. Not thread-safe.
+ */
 final class WatchedSource {
 
     /**
@@ -47,15 +50,15 @@ final class WatchedSource {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedSource.class);
     private static final long RETRY_MS = 5_000;
 
-    /** A file read that takes longer than this is reported as a problem. A lookup has its own timeout. */
+    /** A file read that takes longer than this is reported as a problem. DNS lookups have their own timeout. */
     private static final long BLOCKED_MS = 10_000;
 
-    /** The maximum time for which a changed target list is held back until its new host names have resolved. */
+    /** How long to wait for new host names to resolve before a changed target list is used anyway. */
     private static final long NEW_NAMES_MS = 1_000;
 
     Duration refresh;
 
-    /** The time when a configuration or a proposed change last named this source. */
+    /** When this source was last needed, either by the running configuration or by a proposed change. */
     long neededAt;
 
     private final TargetSource source;
@@ -144,8 +147,9 @@ final class WatchedSource {
         List<Member> known = members();
         Supplier<Set<Integer>> ports =
                 () -> known.stream().map(member -> member.endpoint().port()).collect(Collectors.toSet());
-        // A regular poll skips a file that has just changed, because the file may be half written. An urgent poll must
-        // read the file anyway. So it cannot reuse the result of a running poll, and is queued after that poll.
+        // If a poll is already running, queue this urgent poll after it. The running poll's result is not enough,
+        // because a regular poll skips a file that has just changed and may be half written. An urgent poll must read
+        // even such a file.
         return running.orElseGet(() -> CompletableFuture.completedFuture(new Reading.Skipped()))
                 .thenApplyAsync(_ -> polled.poll(isUrgent, isDue, ports), fileReader);
     }

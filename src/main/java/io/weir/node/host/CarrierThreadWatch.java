@@ -50,7 +50,8 @@ public final class CarrierThreadWatch {
     private void addCarriers() {
         int size = carriers.getPoolSize();
         int busy = carriers.getMountedVirtualThreadCount();
-        // A deadlock blocks every carrier. If one is free, the stall was only a lack of CPU time.
+        // The task from check() did not finish in time. A deadlock would block every carrier. So if a carrier is free,
+        // the task was only waiting for CPU time.
         if (busy < normalParallelism || busy >= MAX_CARRIERS) {
             return;
         }

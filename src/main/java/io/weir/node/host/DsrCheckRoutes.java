@@ -13,7 +13,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes health checks reach a direct server return target as client packets do: with the VIP as their destination. */
+/**
+ * Routes health checks in direct server return. A check is sent to the target with the VIP as its destination address,
+ * just like a client's packet.
+ */
 public record DsrCheckRoutes(CheckTable table) {
 
     public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {

@@ -17,12 +17,12 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Warns about targets that clients can reach directly, on any port, because Weir enables IP forwarding. If it is
- * unknown whether a firewall blocks that traffic, the warning gets a caveat or is omitted.
+ * Warns about targets that clients can reach directly, on any port. Such access is possible because Weir enables IP
+ * forwarding. If it is unknown whether a firewall blocks that traffic, the warning gets a caveat or is omitted.
  *
- * @param passes whether the firewall lets a packet through
+ * @param passes tests whether the firewall lets a packet through
  * @param caveat the text that precedes the warning if the firewall's effect is uncertain
- * @param interfaces whether this host has an interface with a given name
+ * @param interfaces tests whether this host has an interface with a given name
  */
 public record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> interfaces) {
 

@@ -105,7 +105,12 @@ final class Firewall {
                 .findFirst();
     }
 
-    /** Whether firewalld owns a chain that {@link #dropping} has returned. firewalld discards rules that nft adds. */
+    /**
+     * Whether firewalld manages the chain. If so, adding a rule with nft is no remedy, because firewalld discards such
+     * rules.
+     *
+     * @param chain a result of {@link #dropping}
+     */
     static boolean isFirewalld(String chain) {
         return chain.startsWith(FIREWALLD);
     }

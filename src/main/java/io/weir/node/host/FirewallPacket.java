@@ -35,7 +35,7 @@ record FirewallPacket(
                 "forward", family, "tcp", from, Optional.of(to), Optional.empty(), Optional.empty(), "new");
     }
 
-    /** Returns a property by its name in nftables; empty if it is unknown. */
+    /** Returns the packet's value for an nftables expression such as "meta iif"; empty if the value is unknown. */
     Optional<Object> value(String group, String key) {
         return switch (group + " " + key) {
             case "meta iif", "meta iifname" -> Optional.of(from);

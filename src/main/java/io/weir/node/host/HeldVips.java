@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
  *
  * <p>It reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale. The result
- * is empty if VRRP is not in use. That is the case if keepalived is not running, and has either shut down cleanly or
- * never reported a role.
+ * is empty if VRRP is not in use, which means that keepalived is not running. But if keepalived reported a role and did
+ * not shut down cleanly, VRRP still counts as in use.
  */
 public final class HeldVips {
 
@@ -39,11 +39,12 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Describes the VIPs that this host holds, for messages to the operator. An item normally looks like
-     * "192.0.2.1 on eth0". The VIPs come from the listeners in the pinned BPF maps.
+     * Describes the VIPs that this host holds, for messages to the operator. An item normally looks like "192.0.2.1 on
+     * eth0". The VIPs come from the listeners in the pinned BPF maps.
      *
-     * <p>The maps may be unreadable, or a listener may have no VIP. If no VIP is found for such a reason, each item
-     * names a VRRP instance in which this host is the master, as in "those of VI_1".
+     * <p>The VIPs can be unknown, because the maps are unreadable or a listener accepts any address. If no VIP is found
+     * in that case, the result names the VRRP instances in which this host is the master. An item then looks like
+     * "those of VI_1", meaning the VIPs of the instance "VI_1".
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));

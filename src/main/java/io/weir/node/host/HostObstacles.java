@@ -99,8 +99,10 @@ public final class HostObstacles {
     }
 
     /**
-     * Returns only the warnings of {@link #beforeStart}, for {@code weir setup --from}. keepalived still runs its old
-     * file at that time, so the source addresses in the settings count as moving: the new file will move them.
+     * Returns only the warnings of {@link #beforeStart}, for {@code weir setup --from}.
+     *
+     * <p>Assumes that keepalived moves Weir's source addresses to the new master on a failover. During setup,
+     * keepalived still runs its old configuration, but its new configuration will move these addresses.
      */
     public static List<String> exposures(Desired desired) {
         return Finding.texts(fixed(desired)
@@ -109,7 +111,11 @@ public final class HostObstacles {
                                 .collect(Collectors.toSet()))));
     }
 
-    /** Finds host settings that block traffic, given the interfaces that run Weir. Does not resolve host names. */
+    /**
+     * Finds host settings that block traffic. Does not resolve host names.
+     *
+     * @param attached the names of the interfaces to which the data path is attached
+     */
     public static List<Finding> of(Desired desired, Set<String> attached) {
         HostObstacles check = fixed(desired);
         Set<Family> families = HostAddresses.read().remoteFamilies(targets(check.routed()));

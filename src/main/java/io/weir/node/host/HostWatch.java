@@ -27,9 +27,9 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to look for new targets, and to tell the engine on which interface their replies arrive. A short delay
-     * is harmless. Until the data path is attached to that interface, it translates the replies when they leave this
-     * host (TC egress).
+     * How often to look for new targets. For each new target, the engine is told on which interface the replies arrive,
+     * and attaches the data path there. Finding a target a little late is harmless: in the meantime, the data path
+     * translates the replies when they leave this host (TC egress).
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -144,9 +144,11 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive. A target on this host is mapped to "lo", because its
-     * replies use lo in flows that this node takes over from a peer. A peer cannot have a flow to this host's
-     * 127.0.0.1, so targets with a loopback address are omitted.
+     * Returns the interface on which each target's replies arrive.
+     *
+     * <p>A target on this host is mapped to "lo". When this node takes over a peer's flow to such a target, the replies
+     * arrive on "lo". A target with a loopback address such as 127.0.0.1 is omitted, because no peer can have a flow to
+     * it.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

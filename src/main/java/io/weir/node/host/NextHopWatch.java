@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
  * Keeps the MAC addresses of all next hops resolved: on-link targets, and the gateways to targets and clients. Reads
  * the routes at the start, after changes, and every 15 seconds.
  *
- * <p>While this process runs, a changed MAC address is noticed within half a minute. After the process stops, the
- * kernel keeps refreshing the neighbour entries, and notices a change within a minute. Kernels before Linux 5.16 cannot
- * do that.
+ * <p>While this process runs, a changed MAC address is noticed within half a minute. After the process stops, Linux
+ * 5.16 or newer keeps refreshing the neighbour entries, and notices a change within a minute. Older kernels cannot
+ * refresh the entries on their own.
  */
 public final class NextHopWatch implements AutoCloseable {
 

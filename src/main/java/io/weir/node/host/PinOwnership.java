@@ -19,7 +19,7 @@ public final class PinOwnership {
         this.isNew = isEmpty(path);
     }
 
-    /** Whether the pin directory is missing or empty. It is empty if root has only prepared it for the service. */
+    /** Whether the pin directory is missing or empty. Root may create an empty directory before the service starts. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);

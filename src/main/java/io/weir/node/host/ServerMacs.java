@@ -15,10 +15,13 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Keeps a frame from being balanced twice in direct server return without a tunnel. When two hosts each run both a load
- * balancer and a server, one host can receive frames that the other has already balanced. The data path recognizes
- * these frames by their source MAC, so this class gives it the MACs of the remote servers. It reads them from the
- * neighbour table, which {@link NextHopWatch} keeps up to date.
+ * Gives the data path the MAC addresses of the remote servers, so that no frame is load balanced twice. This is needed
+ * for direct server return without a tunnel.
+ *
+ * <p>Suppose that hosts A and B each run both a load balancer and a server. A forwards a frame to the server on B. B's
+ * data path must not balance that frame again, and recognizes it by its source MAC, which is A's.
+ *
+ * <p>The MACs come from the neighbour table, which {@link NextHopWatch} keeps up to date.
  */
 public final class ServerMacs {
 

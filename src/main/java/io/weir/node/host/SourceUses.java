@@ -52,9 +52,9 @@ public final class SourceUses {
     }
 
     /**
-     * Returns the addresses that this host can use right now for source NAT toward the target. These are VIPs or
-     * configured source addresses, and they must be assigned to an Ethernet interface. So the result is empty on a VRRP
-     * backup. The source address that the kernel's route to the target would choose does not count.
+     * Returns the addresses that this host can use right now for source NAT toward the target. Only VIPs and configured
+     * source addresses count, not the host's own address. They must be assigned to an Ethernet interface, so the result
+     * is empty on a VRRP backup.
      */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
@@ -68,8 +68,8 @@ public final class SourceUses {
     }
 
     /**
-     * Returns the source NAT addresses that one proxy's targets see. A target on this host is included only if its
-     * connections are translated between IPv4 and IPv6, because otherwise it sees the clients' own addresses.
+     * Returns the source NAT addresses that one proxy's targets see. A target on this host normally sees the clients'
+     * own addresses, so it is left out. It is included if its connections are translated between IPv4 and IPv6.
      */
     static List<SourceUse> of(
             Proxy proxy,
@@ -93,7 +93,10 @@ public final class SourceUses {
                 .toList();
     }
 
-    /** Returns the target address families (IPv4, IPv6) to which the proxy sends clients of the other family. */
+    /**
+     * Returns the address families of the targets that get translated connections. For example, the result contains
+     * IPv4 if the proxy sends IPv6 clients to IPv4 targets.
+     */
     static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
         List<IpAddress> vips = proxy.listen().addresses();
         return Stream.of(Family.values())
@@ -136,8 +139,8 @@ public final class SourceUses {
                 proxy.listen().address().isEmpty() && route.get().network().isPresent()
                         ? Stream.of(asVip, asHost)
                         : Stream.of(vip.isPresent() ? asVip : asHost);
-        // With IPv4/IPv6 translation, the source address is the first VIP of the target's family, if that VIP is in the
-        // target's subnet. Otherwise it is this host's own address.
+        // Choose the source address for IPv4/IPv6 translation. Take the first VIP in the target's address family. If
+        // that VIP is in the target's subnet, it is the source. Otherwise the source is this host's own address.
         boolean isFirstVip = proxy.listen().addresses().stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

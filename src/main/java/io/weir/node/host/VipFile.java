@@ -49,8 +49,9 @@ public final class VipFile {
     }
 
     /**
-     * Builds the file's lines, which must be the same on master and backup. Only the master has the VIPs as /32 or /128
-     * addresses. So such addresses are ignored when looking for the interface whose subnet contains a VIP.
+     * Builds the file's lines. Each line names the interface whose subnet contains the address. The search for that
+     * interface ignores /32 and /128 subnets: only the master has the VIPs in that form, and the lines must be the same
+     * on master and backup.
      */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()

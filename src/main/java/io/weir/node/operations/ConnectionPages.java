@@ -19,10 +19,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lists the unordered flow table in sorted pages. Scanning the table for every page would take quadratic time, so from
- * the second page on, a {@link Listing} caches the sorted keys of the remaining connections. Each page takes the next
- * keys and reads their flows from the table. If the listing has expired, the table is scanned again. Connections that
- * start during a listing may be missing from it. A listing takes up to 250 MB outside the heap while it is built.
+ * Returns the connections in sorted pages, although the flow table is unordered.
+ *
+ * <p>Scanning the table for every page would take quadratic time. So from the second page on, a {@link Listing} caches
+ * the sorted keys of the remaining connections. Each page takes the next keys from this cache, and reads their flows
+ * from the table. An unused cache expires, and the next page then needs a new scan.
+ *
+ * <p>Connections that start after the scan may be missing from the pages. Building a cache takes up to 250 MB outside
+ * the heap.
  */
 final class ConnectionPages {
 
@@ -161,8 +165,10 @@ final class ConnectionPages {
 
         private SortedCursors walk() {
             close();
-            // Without a filter, the scan needs only the keys, because next() skips silent flows anyway. A small buffer
-            // is an exception: the keys of silent flows could fill it, which would force another scan.
+            // The scan can read only the keys, or the whole flows. It needs the whole flows in two cases:
+            // - There is a filter.
+            // - The buffer is small. Keys of timed-out flows could fill it, which would force another scan.
+            // With a large buffer, the keys of timed-out flows are harmless, because next() skips these flows.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

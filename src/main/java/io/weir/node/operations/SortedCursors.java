@@ -24,7 +24,7 @@ import java.util.Queue;
  */
 final class SortedCursors implements AutoCloseable {
 
-    /** The number of cursors that are sorted in one batch (a run). A batch fits in a CPU core's cache. */
+    /** The number of cursors that are sorted in one batch. A batch fits in a CPU core's cache. */
     private static final int RUN = 2048;
 
     /** The size of a stored cursor: two words for each address, and one for the families, ports and protocol. */
@@ -40,8 +40,8 @@ final class SortedCursors implements AutoCloseable {
     private int size;
 
     /**
-     * The last cursor that was kept when this collection overflowed; empty if it has never overflowed. Cursors that
-     * sort after it were dropped, so {@link #add} must drop such cursors too.
+     * The largest cursor that was kept at the last overflow; empty if there has been no overflow. The overflow dropped
+     * all larger cursors, so {@link #add} must drop larger cursors too.
      */
     private Optional<Cursor> bound = Optional.empty();
 

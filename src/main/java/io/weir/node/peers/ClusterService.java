@@ -155,9 +155,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Tells flow replication which addresses this host has, so that it notices when a VIP moves here. It then takes
-     * over the VIP's idle connections from the previous node. Active connections move by themselves with their next
-     * packet.
+     * Tells flow replication which addresses this host has. When a VIP moves here, replication takes over the VIP's
+     * idle connections from the previous node. An active connection is taken over when its next packet arrives.
      */
     public synchronized void networkChanged() {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
@@ -165,7 +164,7 @@ public final class ClusterService implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableSet())));
     }
 
-    /** Tells flow replication that the address hook has moved these addresses here, so their traffic now arrives. */
+    /** Tells flow replication that the {@code :address-hook} program has routed these addresses to this host. */
     public void addressesRouted(Set<IpAddress> moved) {
         flows.ifPresent(thread -> thread.routed(moved));
     }
@@ -211,7 +210,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** Sets the check that tells peers whether this node is out, meaning unable to take a VIP. It must not block. */
+    /** Sets the source of the status that peers see: true if this node cannot take a VIP. It must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -294,7 +293,7 @@ public final class ClusterService implements AutoCloseable {
     }
 
     private Optional<String> missing() {
-        // Read the joining addresses before the members, or a node that joins between the two reads would be missed.
+        // Read the joining nodes first, then the members. The reverse order would miss a node that joins in between.
         List<PeerAddress> joining = membership.joining();
         if (facts.isReady() && !joining.isEmpty()) {
             return Optional.of("the node at " + joining.getFirst() + " has not joined yet");
@@ -364,9 +363,9 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Gives each node its own share of the source NAT ports, in node id order. This keeps a node from picking a port
-     * that a failed peer was using for a connection that was never replicated. The shares stay the same when a node
-     * leaves, because the targets still have connections from that node's ports.
+     * Divides the source NAT ports among the nodes, in node id order. If node A fails, it may have connections that
+     * were never replicated. Node B cannot collide with those, because B uses other ports. The shares stay the same
+     * when a node leaves, because the targets still have connections from that node's ports.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

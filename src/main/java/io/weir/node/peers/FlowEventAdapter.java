@@ -24,8 +24,9 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                 record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
                         .ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed -> {
-                // If Weir itself reset a TCP connection, tell the peers how long the connection was idle. A time that
-                // has reached the idle timeout shows that :on-idle :reset was the cause, and not an operator.
+                // If Weir itself reset a TCP connection, tell the peers how long the connection was idle. The idle time
+                // shows them the cause: if it is at least the idle timeout, the reset came from :on-idle :reset and not
+                // from an operator.
                 Optional<Duration> idleIfDeleted =
                         raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP
                                 ? Optional.of(end.idle())

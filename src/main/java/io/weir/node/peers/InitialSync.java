@@ -27,7 +27,10 @@ public final class InitialSync {
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
-    /** Starts at -1, so that the first poll starts the stall timeout. The time to load the data path does not count. */
+    /**
+     * The last value of {@code progress}. It starts at -1, so the first poll sees a change and starts the stall
+     * timeout. Thus the timeout does not run while the data path is still loading.
+     */
     private long progressSeen = -1;
 
     private long progressAt;

@@ -41,13 +41,15 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * Reads the files of the allow and deny lists, and compares them with the lists in use. A file is ignored, even if
-     * it is invalid, when another node has loaded the same list since the file last changed.
+     * Reads the files of the allow and deny lists, and compares them with the lists in use.
+     *
+     * <p>A file is stale if another node loaded the list after the file's last change. A stale file is ignored, even if
+     * it is invalid.
      *
      * @param text the cluster's running configuration, which records which node loaded each list, and when
      * @param directory the only directory from which files may be read
      * @param self the name of this node
-     * @throws ConfigException if any other file is unreadable or invalid
+     * @throws ConfigException if a file is unreadable or invalid, unless it is stale
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");

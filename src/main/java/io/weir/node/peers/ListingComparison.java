@@ -13,15 +13,17 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds peers whose discovered targets differ from this node's. Nodes read a source at different times, so their lists
- * may never be equal at the same moment. Two nodes therefore differ only if they have had no list in common for twice
- * the refresh interval. Times are in milliseconds.
+ * Finds peers whose discovered targets differ from this node's. Times are in milliseconds.
+ *
+ * <p>Nodes read a source at different times, so their target lists may never be equal at the same moment. This class
+ * therefore remembers each node's recent lists, for twice the refresh interval. It reports a peer only if none of the
+ * peer's recent lists equals one of this node's.
  */
 final class ListingComparison {
 
     private static final long MIN_WINDOW_MS = 10_000;
 
-    /** This node's target sources (SRV names and files), keyed by the hash that identifies them in peer messages. */
+    /** This node's target sources (SRV names and files). The key is the hash that peer messages use for the source. */
     private Map<String, Own> own = Map.of();
 
     private final Map<PeerSource, History> peers = new HashMap<>();

@@ -24,8 +24,8 @@ final class OrphanWait {
     private Optional<String> lastResult = NOT_QUERIED;
 
     /**
-     * @param ask asks the peers whether they hold connections that this node cannot get yet. If so, it returns a
-     *     message that explains the wait. It may take seconds
+     * @param ask a function that queries the peers, which may take seconds. If the peers hold connections whose owner
+     *     is down, it returns a message that explains why this node must wait
      */
     OrphanWait(Supplier<Optional<String>> ask) {
         this.ask = ask;

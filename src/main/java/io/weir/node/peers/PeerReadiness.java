@@ -45,9 +45,9 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * Finds a peer that holds orphans, which are replicas of connections whose owner is dead or restarting. Only an
-     * owner sends its connections to other nodes. So this node lacks these connections until the owner returns or a
-     * peer takes them over.
+     * Finds a peer that holds orphans. An orphan is a replica of a connection whose owner is dead or restarting. Peers
+     * do not pass replicas on; only the owner sends a connection to other nodes. So this node cannot get an orphan
+     * until its owner returns or another node takes the connection over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  *
  * <p>A target gets no index in these cases, and its TCP connections then hang after a failover:
  * <ul>
- * <li>This node lacks the proxy.
+ * <li>The connection's proxy is not configured on this node.
  * <li>The proxy has {@code :on-unhealthy :reset}.
  * <li>The target has a loopback or link-local address.
  * <li>This node already has 15,359 targets.
@@ -40,9 +40,9 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Asks the engine to add the targets of these replicated flows to the data path's target map.
      *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}. Such a proxy treats an unknown target as removed, and would
-     * reset the flow right after a takeover. A skipped flow only stalls, and can continue once its target is
-     * discovered.
+     * <p>Skips the flows of proxies with {@code :on-unhealthy :reset}. Such a proxy would treat the added target as a
+     * removed one, and reset the flow right after a takeover. If the target is not added, the flow only stalls. It can
+     * continue once this node discovers the target.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -56,7 +56,10 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         report(targets);
     }
 
-    /** Adds the flows' targets to {@code targets}. A target that is configured without a port is added with port 0. */
+    /**
+     * Adds the flows' targets to {@code targets}. A proxy may have targets without a port of their own, which use the
+     * VIP's port. Such a target is added with port 0.
+     */
     private static void addTargets(Proxy proxy, List<FlowRecord> flows, Set<Endpoint> targets) {
         boolean keepsPorts = proxy.hasTargetsWithoutPort();
         for (FlowRecord flow : flows) {
@@ -67,9 +70,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Asks the engine to restore the targets that it has just removed from the data path, if a replicated flow still
-     * uses them. The engine removes a target after it has found no flow to it, but a replica can arrive after that
-     * check.
+     * Asks the engine to put a removed target back into the data path if a replicated flow uses it. The engine removes
+     * only targets that have no flows. But a peer can send a flow just after the engine has checked.
      */
     void changed(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

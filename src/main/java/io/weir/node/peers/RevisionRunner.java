@@ -70,8 +70,12 @@ final class RevisionRunner implements Runner {
     }
 
     /**
-     * Saves the running configuration revision and its unresolved host names to disk, for the node's next start. Also
-     * saves, separately, any allow and deny lists that the revision uses but does not contain.
+     * Saves to disk what the node needs for its next start:
+     * <ul>
+     * <li>the running configuration revision
+     * <li>the revision's optional host names that DNS cannot resolve at present
+     * <li>the allow and deny lists that the revision refers to, unless its text already includes their entries
+     * </ul>
      */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);

@@ -378,7 +378,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         runner.runWith(own);
     }
 
-    /** Returns why this node must not take the VIPs: it has no cluster configuration yet, or cannot run a peer's. */
+    /** Returns why this node must not take the VIPs: it has no revision yet, or cannot run a peer's revision. */
     public Optional<String> vipObstacle() {
         Agreement.View seen = view;
         return seen.running().isEmpty()

@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
  *
  * @param lists the directory of the node's configuration file, from which allow and deny lists may be read
  * @param revision the initial revision; empty if none is stored and the file has no proxies
- * @param optionalHosts host names that need not resolve for the node to start, such as those restored by a rollback
+ * @param optionalHosts the host names that need not resolve for the node to start. If the node starts by rolling back
+ *     to an earlier revision, these are all host names of that revision
  */
 public record StoredRevisions(
         RevisionFiles files,
@@ -103,7 +104,8 @@ public record StoredRevisions(
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
                     .orElse(own);
-            // Embed the allow and deny lists. Do not record which node read them, so all nodes build the same revision.
+            // Embed the allow and deny lists in the revision. A stored list can name the node that read its file. Leave
+            // that name out, so that all nodes build an identical revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -120,15 +122,17 @@ public record StoredRevisions(
     }
 
     /**
-     * Throws if the node would start with an older configuration revision than the one that it ran last. If the last
-     * revision is unknown, this method throws in two cases:
+     * Throws if the node would start with an older configuration revision than the one that it ran last.
+     *
+     * <p>The run record ({@code record}) stores which revision ran last. Without a usable run record, this method
+     * throws in two cases:
      * <ul>
-     * <li>The run record is missing, and a revision newer than {@code start} is damaged. That revision may have run.
-     * <li>The run record is unreadable, and there is no revision to start with.
+     * <li>The record is missing, and a revision newer than {@code start} is damaged. The node may have run that
+     *     revision.
+     * <li>The record is unreadable, and there is no revision to start with.
      * </ul>
      *
      * @param start the revision that the node would start with
-     * @param record the run record, which stores the id of the revision that ran last
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

@@ -77,8 +77,8 @@ public final class BackupTraffic {
     /**
      * Finds the proxies whose VIP is on another node, and maps each proxy's number to that VIP.
      *
-     * <p>A VIP outside the local subnets may be routed to the VRRP master without being on any of its interfaces. So
-     * such a VIP counts as another node's only if this node is not the master of any VRRP instance.
+     * <p>A VIP outside the local subnets may be routed to the VRRP master without being assigned to an interface. So if
+     * this node is the master of any VRRP instance, such a VIP may be its own, and is left out.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =

@@ -28,26 +28,35 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because they
- * come from another address than the clients' connections. Not thread-safe.
+ * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because their
+ * source address differs from that of the clients' connections. Not thread-safe.
  *
- * <p>Failures come from the failure log, because the counters have neither the protocol nor the start time. UDP is left
- * out, because a successful query is not counted as a connection.
+ * <p>This class reads failed connections from the {@link FailureLog}. It needs each connection's protocol and start
+ * time, which the data path's counters do not record.
+ *
+ * <p>UDP is ignored. A single UDP request with its reply is not counted as a connection, so a working proxy could
+ * appear to have only failures.
  */
 public final class FailingProxies {
 
     private static final int MIN_FAILURES = 3;
 
-    /** How long a successful connection prevents the report. */
+    /** After a successful connection, a proxy is not reported as failing for this long. */
     private static final Duration AFTER_SUCCESS = Duration.ofSeconds(30);
 
     /** How long clients may still send to a host that has lost the VIP. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /** How long a failure counts. A handshake that times out also gets the time of {@code :syn-timeout-sec}. */
+    /**
+     * Failed connections that began longer ago than this are ignored. For a handshake that timed out, the limit is
+     * longer by {@code :syn-timeout-sec}.
+     */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Reading many connection counters is slow, so a node with 16,000 targets reads them only every 8 seconds. */
+    /**
+     * Reading the connection counters is slow, so each counter adds this much to the pause between two reads. For
+     * example, a node with 16,000 targets reads its counters every 8 seconds.
+     */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -59,10 +68,13 @@ public final class FailingProxies {
     private Duration pause = Duration.ZERO;
 
     /**
-     * @param opened the proxy's total of successful connections
-     * @param since when that total was first read, or {@link #AFTER_FAILOVER} after this host lost the VIP. Connections
-     *     that began earlier do not count as failures
-     * @param reportFrom the earliest time for a report
+     * What is known about one proxy's successful connections.
+     *
+     * @param opened the total number of successful connections
+     * @param since only failed connections that began after this time are counted. It is the time when {@code opened}
+     *     was first seen at its current value. If this host loses the VIP, it is set to the time of the loss plus
+     *     {@link #AFTER_FAILOVER}
+     * @param reportFrom the earliest time at which the proxy may be reported as failing
      */
     private record Progress(long opened, Instant since, Instant reportFrom) {}
 
@@ -121,8 +133,9 @@ public final class FailingProxies {
     }
 
     /**
-     * Without VRRP roles, a failover shows only as the loss of an address. The node then gets no more connections, so
-     * no successful connection could clear the problem.
+     * Forgets a proxy's failed connections if this host has lost the proxy's VIP. The host gets no more connections to
+     * that VIP, so no successful connection could clear the warning. If the node does not know its VRRP roles, the lost
+     * address is the only sign of a failover.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =
@@ -140,13 +153,15 @@ public final class FailingProxies {
 
     private boolean fails(ProxyStatus status, List<FailedConnection> recent) {
         Progress progress = byProxy.get(status.number());
-        // An incomplete handshake shows that a target has answered, as healthy targets do in a spoofed SYN flood.
+        // Report nothing if a handshake was incomplete. In that case a target did answer, and only the client's ACK was
+        // missing. This happens to healthy targets in a spoofed SYN flood.
         if (progress == null
                 || readAt.isBefore(progress.reportFrom())
                 || recent.stream().anyMatch(failed -> failed.failure() == Failure.INCOMPLETE)) {
             return false;
         }
-        // Closed ports are normal behind a listener with several ports, as in passive FTP, and scanners find them.
+        // Ignore refused connections if the proxy listens on several ports, as for passive FTP. The targets normally
+        // have some of those ports closed, so a port scan would cause refusals.
         boolean countsRefusals = !status.proxy().listen().hasPorts();
         return recent.stream()
                         .filter(failed -> failed.failure() == Failure.UNANSWERED

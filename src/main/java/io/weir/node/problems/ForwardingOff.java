@@ -43,8 +43,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a message if no proxy works because IP forwarding is disabled. The message makes the node give up its
-     * VIPs. A partial failure returns empty, because the peer that would take the VIPs may have the same problem.
+     * Returns a message if no proxy works because IP forwarding is disabled. The node then gives up its VIPs. Returns
+     * empty if some proxies still work. The node then keeps its VIPs, because its peer may have the same problem.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

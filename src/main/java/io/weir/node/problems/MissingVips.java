@@ -102,7 +102,8 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> toStore = new TreeMap<>(held);
-        // Save only on-link VIPs. Any other VIP may be routed to this host, so its absence after a restart is no fault.
+        // Save only on-link VIPs. Other VIPs can reach this host by routing, without being assigned. So it is not an
+        // error if they are missing after a restart.
         toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
         stored.write(toStore);
         return outages;

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** How long a shortage of ports is reported after a refused SYN. This outlasts the client's next SYN retry. */
+    /** How long the problem stays reported after a refused SYN. This is longer than a client waits to retry. */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;

@@ -33,7 +33,7 @@ import java.util.Queue;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
-/** Finds the groups of a proxy that can be rebalanced, and assigns the proxy's connections to their targets. */
+/** Finds out which target groups of a proxy can be rebalanced, and which connections each target has. */
 final class ProxyGroups {
 
     private static final Comparator<Flow> BY_IDLE_TIME =
@@ -126,7 +126,10 @@ final class ProxyGroups {
         return pools.keySet().equals(other.pools.keySet()) && indices.equals(other.indices);
     }
 
-    /** Describes a target whose weight is temporary: slow start, a half-open circuit, or all targets have failed. */
+    /**
+     * Returns a message about the first target whose weight is only temporary. A weight is temporary during slow start,
+     * while the target's circuit is half-open, and while all targets are failing.
+     */
     Optional<String> temporaryWeight() {
         return status.allTargets()
                 .filter(target -> target.reason() instanceof Reason.Recovering

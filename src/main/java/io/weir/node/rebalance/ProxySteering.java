@@ -33,7 +33,10 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
                 .collect(Collectors.toMap(pool -> pool.weights, pool -> pool.preferred))));
     }
 
-    /** Restores the proxy's normal weights. Returns an error message if the temporary weights may still be in use. */
+    /**
+     * Restores the proxy's normal weights. Returns an error message on failure. The temporary weights may then still be
+     * in use.
+     */
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);

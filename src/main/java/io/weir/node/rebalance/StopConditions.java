@@ -44,8 +44,8 @@ final class StopConditions {
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // hasSameTargets() notices a failed target by its changed weight. But if all targets fail at once, Weir keeps
-        // using them all with unchanged weights (fail open). temporaryWeight() detects that state.
+        // Normally a failed target's weight changes, which hasSameTargets() detects. But if all targets fail at once,
+        // they all keep their weights as a last resort. temporaryWeight() detects that case.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -56,11 +56,12 @@ final class StopConditions {
     }
 
     /**
-     * Detects failed connections to a target that new connections are steered to. Health checks are not enough, because
-     * they may be slow or not configured.
+     * Detects failed connections to the targets that the rebalance prefers for new connections. Health checks are not
+     * enough, because they may be slow or not configured.
      *
-     * <p>A target that silently drops connections may be noticed only after {@code :syn-timeout-sec}. In direct server
-     * return, refused connections are not detected either.
+     * <p>There are two limitations. If a target silently drops connections, detection may take until
+     * {@code :syn-timeout-sec} has passed. In direct server return, neither dropped nor refused connections are
+     * detected.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();
@@ -80,7 +81,7 @@ final class StopConditions {
     private boolean isCausedByTarget(Failure failure) {
         return switch (failure) {
             case REFUSED, NO_TARGET, NO_PORT -> true;
-            // Ignore unanswered SYNs in direct server return, where any port scan would cause them.
+            // In direct server return, Weir sees no replies, so even a port scan's SYNs look unanswered. Ignore them.
             case UNANSWERED -> groups.proxy().option(ProxyOption.MODE) != Mode.DSR;
             case LIMITED -> groups.settings().control().rateLimits().perTarget().isPresent();
             case INCOMPLETE, DENIED -> false;

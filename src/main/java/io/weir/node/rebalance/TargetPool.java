@@ -80,8 +80,8 @@ final class TargetPool {
     }
 
     /**
-     * Returns how many connections to reset now on each target. That is the number of connections above the target's
-     * fair share, but no more than the rebalance still plans to reset on that target.
+     * Returns how many connections to reset now on each target. That is the target's {@link #surplus}, limited to the
+     * number of resets that are still planned for the target.
      */
     IntStream resettable() {
         int[] surplus = surplus().toArray();

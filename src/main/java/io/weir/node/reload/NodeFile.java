@@ -26,8 +26,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file with its allow and deny lists. If the node has stored a revision of the
-     * cluster's configuration, errors in the lists are ignored, because the file's proxies will not be used.
+     * Reads the configuration file with its allow and deny lists. A node that has stored a revision of the cluster's
+     * configuration does not use the file's proxies. On such a node, errors in the lists are ignored.
      *
      * @throws ConfigException with all errors in the file
      */

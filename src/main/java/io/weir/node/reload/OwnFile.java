@@ -33,8 +33,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     private static final int ATTEMPTS = 4;
 
     /**
-     * Saving changed allow and deny lists is retried if the cluster refuses it within this time from the start of the
-     * attempt. Such a quick refusal probably means a collision with another reload.
+     * The cluster may refuse to save changed allow and deny lists. If it refuses within this time, the probable cause
+     * is a collision with another reload, so the save is retried.
      */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -81,8 +81,11 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether someone edited the proxies or cluster-wide settings in the file. False if the file omits them, or if they
-     * match those of the previous file ({@code known}) or of the running revision ({@code served}).
+     * Whether someone edited the proxies or cluster-wide settings in the file. A file that omits them counts as
+     * unedited. So does a file in which they match {@code known} or {@code served}.
+     *
+     * @param known the previous content of the file
+     * @param served the running revision
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))

@@ -25,9 +25,11 @@ public final class ReloadForecast {
     private ReloadForecast() {}
 
     /**
-     * Lists the edits that a reload would refuse. Empty if no node runs with this file, or if an error occurs.
+     * Lists the edits in this file that the running node would refuse in a reload. Empty if no node runs with this
+     * file, or if an error occurs.
      *
-     * @param isReplacement whether to also compare with a node that runs another file with the same pin path
+     * @param isReplacement whether the file is meant to replace a node's configuration file. If so, the node may also
+     *     be found by the pin path that the file names
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {

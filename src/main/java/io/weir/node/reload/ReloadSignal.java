@@ -15,7 +15,10 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /** Matches if a process ignores SIGHUP (bit 0 of SigIgn). A JVM started with SIGHUP ignored never handles it. */
+    /**
+     * Matches the status of a process that ignores SIGHUP (bit 0 of SigIgn). If SIGHUP is ignored when a JVM starts,
+     * the JVM never handles that signal.
+     */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
@@ -37,7 +40,8 @@ public final class ReloadSignal {
                     + ") ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
-        // Reloads are numbered. Wait for the next one, because a running reload may have read the old file.
+        // A reload that is already in progress may have read the old file. So note the number of the latest reload, and
+        // wait for a reload with a higher number.
         long before = ReloadRecord.lastNumber(file);
         Libc.hangUp(node.get().pid());
         long deadline = System.nanoTime() + TIMEOUT.toNanos();

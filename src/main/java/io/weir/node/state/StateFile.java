@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file of {@link StateLines}, which is replaced atomically. The header has three lines: {@code weir-state} with the
- * version, and the two lines of {@link Origin}. The last line is {@code end}; if it is missing, the file is truncated.
+ * A file of {@link StateLines}, which is replaced atomically. Its first line is {@code weir-state} and the format
+ * version. The next two lines hold the {@link Origin}. The last line is {@code end}; a file without that line is
+ * truncated.
  */
 final class StateFile {
 

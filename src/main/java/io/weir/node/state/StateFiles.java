@@ -11,8 +11,8 @@ import java.util.List;
  * The files whose stored state would override a new configuration. The node's id is not among them: if the id changed,
  * the peers would report the old id as a dead node. The files need not exist.
  *
- * @param revisions the stored configuration revisions. The files that name the running revision come first, because a
- *     node refuses to start if they name a missing revision
+ * @param revisions the files that identify the running revision, followed by the stored revisions. Remove them in this
+ *     order, because a node refuses to start if its running revision is missing
  * @param services the state of the node's services: access lists, discovered targets, drains and standby
  * @param roles the VRRP roles that keepalived last reported
  */

@@ -42,7 +42,7 @@ public final class StateStore implements AutoCloseable {
     /** How long an operator's command waits for the state files to be written. The command is already in effect. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Writing thousands of targets is slow, so the writer then pauses for the write's duration times this factor. */
+    /** After each write, the writer pauses this many times as long as the write took. Writing many targets is slow. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -131,8 +131,8 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the health file now, in case this process crashes soon. Only old Weir versions leave pinned BPF
-            // maps without that file, so the next process would mistake the crash for an upgrade; see isInherited().
+            // Create the health file now. Otherwise an early crash would leave pinned BPF maps but no health file. The
+            // next process would then assume that the maps come from an old Weir version; see isInherited().
             observations.write(state);
         }
     }
@@ -169,13 +169,12 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the health file (observations) after the file with the drains (decisions). Just after an upgrade, the
-        // old health file can hold the only list of draining targets. In the opposite order, a crash between the two
-        // writes would lose that list.
+        // Write the file "observations" last. Just after an upgrade, it can hold the only list of draining targets.
+        // That list must be saved in the file "decisions" first, or a crash between the two writes would lose it.
         observations.write(observationsOf(state));
     }
 
-    /** Reuses the last result while the state is the same, because this runs every second and copies all targets. */
+    /** Returns the observations to store. They are cached, as they are needed every second and cover all targets. */
     private StoredState observationsOf(State state) {
         observed = observed.filter(last -> last.source() == state)
                 .or(() -> Optional.of(new Observed(state, StoredState.observations(state))));

@@ -38,7 +38,10 @@ public final class VipWatch implements AutoCloseable {
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
 
-    /** True if keepalived reported the VRRP roles, false if they were inferred. Writers must lock {@link #roles}. */
+    /**
+     * True if keepalived reported the VRRP roles, false if they were inferred. While the FIFO is being read, lock
+     * {@link #roles} before changing this field.
+     */
     private volatile boolean isReported;
 
     private volatile Optional<String> missingReports = Optional.empty();

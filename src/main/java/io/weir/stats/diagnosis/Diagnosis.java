@@ -39,7 +39,7 @@ public record Diagnosis(
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
     }
 
-    /** Describes a failed connection. For NO_TARGET, prefers the more specific reason that the data path reported. */
+    /** Describes a failed connection. If it got no target and the data path reported why, describes that reason. */
     public String meaning(FailedConnection failed) {
         return meaning(failed, SEE_EXPLAIN);
     }
@@ -57,7 +57,11 @@ public record Diagnosis(
         return meaning(failure, proxy, SEE_EXPLAIN);
     }
 
-    /** @param sourceHint tells the reader where to find the source address of full NAT */
+    /**
+     * Describes a kind of failure.
+     *
+     * @param sourceHint text appended to the message for full NAT. It says where to look up Weir's source address
+     */
     private String meaning(Failure failure, Optional<String> proxy, String sourceHint) {
         if (failure != Failure.UNANSWERED) {
             return failure.meaning();

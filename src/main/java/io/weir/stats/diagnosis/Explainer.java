@@ -129,8 +129,8 @@ final class Explainer {
     }
 
     /**
-     * Whether the connection would be refused. If the user gave no client port, the connection could go to any of
-     * several targets. In that case, returns true only if the reason for refusal applies to all targets.
+     * Whether the connection would be refused. If the user gave no client port, the target may be uncertain. The result
+     * is then true only for a refusal that does not depend on the target, such as the client's rate limit.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1

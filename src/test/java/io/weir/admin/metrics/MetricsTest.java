@@ -194,7 +194,7 @@ class MetricsTest {
     }
 
     @Test
-    void traffic_is_reported_per_target_and_new_connections_are_also_split_by_proxy() {
+    void traffic_is_counted_per_target_and_new_connections_per_proxy_and_target() {
         Exposition text = read();
         assertThat(text.value("lb_connections_active", "target_ip", "10.0.0.1", "target_port", "8080"))
                 .isEqualTo(3);

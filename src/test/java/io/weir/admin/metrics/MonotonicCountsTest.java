@@ -52,8 +52,9 @@ class MonotonicCountsTest {
         assertThat(settle(Map.of(1, row(1, 1)))).containsExactly(1, 1);
     }
 
+    /** The counts of removed targets are remembered, up to a limit. This test exceeds the limit. */
     @Test
-    void when_too_many_removed_targets_are_remembered_discovered_targets_are_forgotten_before_configured_ones() {
+    void counts_of_discovered_targets_are_forgotten_before_those_of_configured_targets() {
         Map<Integer, long[]> first = Map.of(1, row(5, 50));
         counts.settle(Map.of("web", first, "discovered", first), "web"::equals);
         counts.settle(Map.of("web", first), _ -> false); // "web" was removed, but still has connections

@@ -33,7 +33,7 @@ final class Contract {
         return operation.at("/requestBody/content/application~1json/schema");
     }
 
-    /** Returns the operation's response schema for an HTTP status, or the common error schema if it has none. */
+    /** Returns an operation's response schema for an HTTP status. An unlisted status gets the common error schema. */
     JsonNode answerOf(JsonNode operation, int status) {
         JsonNode response = operation.path("responses").path(String.valueOf(status));
         return (response.isMissingNode() ? document.at("/components/responses/Error") : response)

@@ -93,7 +93,8 @@ class FuzzTest {
             "{}");
 
     @Test
-    void random_requests_cause_no_internal_error_and_refused_ones_change_nothing() {
+    void random_requests_cause_no_internal_error() {
+        // send() also checks that a refused request changes nothing.
         Seed.times(1, random -> {
             try (Rig rig = new Rig()) {
                 RouteTable table = rig.table();

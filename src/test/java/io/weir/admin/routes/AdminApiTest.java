@@ -248,7 +248,7 @@ class AdminApiTest {
     }
 
     @Test
-    void a_port_in_use_is_reported() {
+    void the_admin_api_fails_to_start_if_its_port_is_in_use() {
         int port = Integer.parseInt(rig.admin.url().replaceFirst(".*:", ""));
         var taken = new io.weir.model.AdminApi(
                 true,

@@ -20,7 +20,7 @@ class ConnectionSerializerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void a_connection_has_the_same_json_as_with_the_default_serializer(boolean isFull) throws IOException {
+    void the_custom_and_default_serializers_write_the_same_json(boolean isFull) throws IOException {
         Optional<Boolean> full = Optional.of(isFull).filter(present -> present);
         ConnectionView row = new ConnectionView(
                 Protocol.TCP,

@@ -183,7 +183,7 @@ class EventsTest {
     }
 
     @Test
-    void added_replaced_and_removed_routes_are_streamed() throws IOException {
+    void adding_replacing_or_removing_a_route_sends_an_event() throws IOException {
         String web = "/api/v1/proxies/web";
         String target = "{\"ip\": \"10.0.0.9\", \"port\": 443}";
         try (Reader reader = new Reader("")) {

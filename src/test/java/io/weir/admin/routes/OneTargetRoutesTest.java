@@ -54,7 +54,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void adding_a_new_target_file_is_refused_and_the_error_names_the_cli_command_to_use() {
+    void the_api_refuses_a_new_target_file_and_suggests_a_cli_command() {
         assertThat(rig.post(TARGETS + "file:new.txt", "").body()).contains("'weir reload'");
 
         rig.operations.replace(
@@ -65,7 +65,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void changing_a_discovered_target_is_refused_with_the_name_of_its_source() {
+    void a_discovered_target_cannot_be_changed_and_the_error_names_its_source() {
         var member = new Listing.Member(Endpoint.of("10.0.0.23", 8080), 100, 0, Optional.empty());
         rig.engine.tell(new Event.Discovered(Map.of("srv:a", new Listing(List.of(member), Set.of()))));
         rig.operations.replace(

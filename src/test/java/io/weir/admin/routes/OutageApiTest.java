@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class OutageApiTest {
 
     @Test
-    void a_node_is_ready_if_a_peer_is_dead_but_not_if_ip_forwarding_is_disabled() {
+    void only_a_problem_that_stops_traffic_makes_the_readiness_check_fail() {
         try (Rig rig = new Rig()) {
             rig.outages =
                     List.of(new Ongoing(new Outage(Kind.PEER_DEAD, "lb-2", "lb-2 is dead"), Duration.ofSeconds(4)));

@@ -100,7 +100,7 @@ class TargetsTest {
     }
 
     @Test
-    void checks_and_dns_lookups_run_on_demand() {
+    void a_health_check_or_dns_lookup_can_be_run_on_demand() {
         JsonNode check = Rig.json(rig.send("POST", "/api/v1/health/web/10.0.0.1:8080/check", Optional.empty()));
         assertThat(check.path("success").asBoolean()).isTrue();
         assertThat(check.path("latency-ms").asDouble()).isEqualTo(3.0);

@@ -20,7 +20,7 @@ class DashboardFilesTest {
     private static final Path GENERATED = Path.of("target/generated/resources/io/weir/admin/server/dashboard");
 
     @Test
-    void every_dashboard_file_is_served_without_an_api_key_and_has_an_etag_for_caching() throws IOException {
+    void every_dashboard_file_is_served_with_an_etag_and_needs_no_api_key() throws IOException {
         try (Rig rig = new Rig(Rig.settings(Optional.of("the-operators-key")));
                 Stream<Path> sources = Stream.concat(Files.list(SOURCES), Files.list(GENERATED))) {
             assertThat(sources.map(file -> file.getFileName().toString()))

@@ -118,7 +118,7 @@ class KnownParametersTest {
                 "POST   | /api/v1/circuits/10.0.0.3:8081/open            | no proxy has the target 10.0.0.3:8081; the nearest known one is 10.0.0.3:8080",
                 "POST   | /api/v1/circuits/10.0.0.1:any/open             | no proxy has the target 10.0.0.1:any; the nearest known one is 10.0.0.1:8080",
             })
-    void an_unknown_proxy_or_target_is_refused_with_the_nearest_known_name(String method, String path, String error) {
+    void the_error_for_an_unknown_proxy_or_target_suggests_a_similar_name(String method, String path, String error) {
         HttpResponse<String> answer = rig.send(method, path, Optional.empty());
 
         assertThat(answer.statusCode()).isEqualTo(404);

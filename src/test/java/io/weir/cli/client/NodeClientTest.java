@@ -125,7 +125,8 @@ class NodeClientTest {
     }
 
     @Test
-    void a_409_response_for_a_full_table_is_not_mistaken_for_a_change_that_was_already_made() throws IOException {
+    void a_409_response_for_a_full_table_is_an_error() throws IOException {
+        // The client must not take this 409 to mean that the change was already made.
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(409, 0);
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");

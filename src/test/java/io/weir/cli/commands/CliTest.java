@@ -195,7 +195,7 @@ class CliTest {
     }
 
     @Test
-    void detach_accepts_an_invalid_configuration_file_only_if_it_still_says_where_the_bpf_objects_are_pinned() {
+    void detach_accepts_an_invalid_configuration_file_only_if_it_sets_a_custom_pin_path() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(services.detached).isNull();

@@ -26,7 +26,7 @@ class ClusterCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_status_nodes_and_sync_commands_report_the_cluster_state() throws IOException {
+    void the_cluster_subcommands_report_the_state_of_the_cluster() throws IOException {
         rig.cluster.join();
         assertThat(run("cluster", "status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
@@ -73,8 +73,9 @@ class ClusterCommandTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @CsvSource({"DEAD, 1, ; dead: lb-2", "LEFT, 0, ''"})
-    void the_sync_command_fails_if_the_only_peer_is_dead_and_succeeds_if_it_left_cleanly(
+    void the_sync_command_reports_nothing_to_compare_if_no_peer_is_alive(
             ClusterNode.State state, int exitCode, String dead) {
+        // The command fails if the only peer is dead. It succeeds if that peer left cleanly.
         rig.cluster.become(CannedCluster.ofTwo(state));
         assertThat(run("cluster", "sync")).isEqualTo(exitCode);
         assertThat(out.toString())

@@ -52,8 +52,9 @@ class ConnectionPrinterTest {
                 .put("idle-sec", 3);
     }
 
+    /** A page with shorter values keeps the earlier column widths, so it needs no new heading. */
     @Test
-    void columns_never_shrink_and_the_heading_is_repeated_only_if_a_column_is_added() throws IOException {
+    void the_heading_is_printed_again_if_a_later_page_adds_a_column() throws IOException {
         ConnectionPrinter printer = new ConnectionPrinter(out, false);
         printer.print(page(List.of(row("192.0.2.9:40000"))));
         printer.print(page(List.of(row("192.0.2.10:1"))));

@@ -41,7 +41,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void reload_falls_back_to_a_signal_if_the_node_refuses_the_new_api_key() throws IOException {
+    void reload_falls_back_to_a_signal_if_the_node_refuses_the_configured_api_key() throws IOException {
         Path key = Files.writeString(directory.resolve("key"), "the-next-key");
         String file = Files.createFile(directory.resolve("node.edn")).toString();
         try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {

@@ -76,8 +76,9 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 .isEqualTo(ExitCode.USAGE);
     }
 
+    /** A plain {@code apply} sends the parent revision, so that the node can refuse an outdated file. */
     @Test
-    void restoring_a_backup_does_not_check_which_revision_the_backup_came_from() throws IOException {
+    void restoring_a_backup_sends_no_parent_revision() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -102,7 +103,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void restoring_a_backup_warns_about_each_access_list_that_it_names_but_does_not_contain() throws IOException {
+    void restoring_a_backup_warns_if_the_backup_lacks_the_contents_of_an_access_list() throws IOException {
         Path running = Files.writeString(directory.resolve("running.txt"), "198.51.100.1\n");
         String text = Rig.WEB.replace(":listen", ":deny {:file \"" + running + "\"} :listen");
         rig.operations.replace(ConfigFile.parse(text, ""));
@@ -130,8 +131,9 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 .containsExactly(warnings.getFirst());
     }
 
+    /** The hint about {@code --from} goes to standard error. */
     @Test
-    void an_invitation_prints_only_the_command_on_standard_output_and_mentions_the_from_option() {
+    void cluster_invite_prints_only_the_join_command_on_standard_output() {
         rig.operations.replace(node(":api-key \"" + KEY + "\""));
 
         assertThat(run("cluster", "invite")).as(err.toString()).isEqualTo(ExitCode.DONE);
@@ -195,7 +197,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void target_remove_accepts_both_spellings_of_a_target_that_has_no_port(String target) {
+    void a_target_without_a_port_can_be_removed_with_or_without_the_any_suffix(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

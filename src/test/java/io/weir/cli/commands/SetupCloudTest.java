@@ -31,7 +31,10 @@ class SetupCloudTest extends SetupFixture {
         assertThat(written("keepalived/keepalived.conf")).contains("advert_int 1\n", "unicast_peer");
     }
 
-    /** Setup accepts such an address with --address-hook, which makes the cloud provider route it to this host. */
+    /**
+     * With --address-hook, the source NAT address may be outside all local subnets, because the hook makes the cloud
+     * provider route the address to this host.
+     */
     @Test
     void a_nat_address_outside_all_local_subnets_gets_its_interface_from_the_routing_table() {
         assertThat(setup(PAIR + "--address-hook hetzner --source-address 10.7.0.81"))
@@ -51,7 +54,7 @@ class SetupCloudTest extends SetupFixture {
     }
 
     @Test
-    void setup_suggests_the_vm_timers_option_only_if_it_is_omitted_on_a_virtual_machine() {
+    void setup_suggests_adding_the_vm_timers_option_on_a_virtual_machine() {
         assertThat(setup(PAIR)).isZero();
         services.isVirtualMachine = true;
         assertThat(setup(PAIR + "--vm-timers")).isZero();

@@ -79,8 +79,9 @@ class SetupCommandTest {
         assertThat(byAnswers).isEqualTo(services.written);
     }
 
+    /** Also checks that an empty answer selects the default. */
     @Test
-    void setup_prompts_only_for_missing_options_and_an_empty_answer_selects_the_default() {
+    void setup_prompts_only_for_missing_options() {
         assertThat(answer(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
                 .isZero();
         assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
@@ -126,7 +127,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_join_that_writes_nothing_says_that_the_token_is_used_up() {
+    void setup_warns_that_a_cancelled_or_dry_run_join_uses_up_the_token() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 
@@ -175,8 +176,9 @@ class SetupCommandTest {
         assertThat(services.written).isEmpty();
     }
 
+    /** Also checks that the first run creates the keyring, and that a second run keeps it. */
     @Test
-    void setup_creates_the_keyring_once_and_prints_the_command_for_the_failover_peer() throws Exception {
+    void setup_prints_the_command_to_run_on_the_failover_peer() throws Exception {
         assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isZero();
         assertThat(services.written)

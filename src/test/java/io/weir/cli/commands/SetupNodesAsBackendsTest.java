@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SetupNodesAsBackendsTest extends SetupFixture {
 
     @Test
-    void both_nodes_of_a_full_nat_pair_can_be_backends_and_the_second_node_can_join() {
+    void both_nodes_of_a_full_nat_pair_can_also_be_backends() {
         assertThat(setup("--mode full-nat --vip 192.0.2.80 -t 192.0.2.1 -t 192.0.2.2 --peer 192.0.2.2 --shared"))
                 .as(out.toString())
                 .isZero();
@@ -37,7 +37,7 @@ class SetupNodesAsBackendsTest extends SetupFixture {
     }
 
     @Test
-    void a_node_address_on_another_interface_than_the_VIP_needs_a_source_address() {
+    void setup_requires_a_source_address_if_a_node_is_a_backend_outside_the_vip_subnet() {
         String pair = "--mode full-nat --vip 192.0.2.80 -t 10.0.0.251 --peer 10.0.0.252";
         assertThat(setup(pair)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains("with --source-address");
@@ -54,7 +54,7 @@ class SetupNodesAsBackendsTest extends SetupFixture {
         "--mode full-nat --bgp 192.0.2.254 -t 192.0.2.1, without --bgp",
         "--mode full-nat -t 127.0.0.1,                   cannot reach the backend 127.0.0.1"
     })
-    void a_node_is_refused_as_a_backend_if_the_generated_files_would_not_work(String options, String error) {
+    void setup_refuses_a_load_balancer_as_a_backend_in_unsupported_configurations(String options, String error) {
         assertThat(setup("--vip 192.0.2.80 --peer 192.0.2.2 " + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
         assertThat(services.written).isEmpty();

@@ -62,7 +62,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_names_the_period_of_the_failure_counts() {
+    void the_status_command_explains_since_when_failed_connections_are_counted() {
         int proxy = rig.operations.status().proxies().getFirst().number();
         rig.counted.failures.add(new Failures(new Place(proxy, 0), Failure.DENIED, 4));
 

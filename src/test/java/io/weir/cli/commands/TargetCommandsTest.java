@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TargetCommandsTest extends NodeCommandFixture {
 
     @Test
-    void drain_with_the_wait_option_returns_when_the_targets_last_connection_ends() throws Exception {
+    void waiting_for_a_drain_ends_when_the_last_connection_closes() throws Exception {
         rig.active.set(2);
         Thread ends = Thread.ofVirtual().start(() -> {
             Await.until("the wait has begun", () -> out.toString().contains("2 left"));
@@ -42,7 +42,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void drain_with_the_wait_option_succeeds_if_the_target_is_already_draining_or_drained() throws Exception {
+    void waiting_for_a_drain_succeeds_if_the_drain_was_started_earlier() throws Exception {
         rig.active.set(2);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
@@ -86,7 +86,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void drain_with_the_wait_option_exits_with_1_if_the_drain_times_out_or_is_cancelled() throws Exception {
+    void waiting_for_a_drain_exits_with_1_on_timeout_or_cancellation() throws Exception {
         rig.active.set(3);
         assertThat(run("drain", FIRST.toString(), "--wait", "--timeout", "1", "--proxy", "web"))
                 .isEqualTo(ExitCode.FAILED);
@@ -133,7 +133,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_undrain_command_suggests_force_auto_if_the_target_was_forced_unhealthy() {
+    void undrain_explains_how_to_release_a_target_that_was_forced_unhealthy() {
         assertThat(run("health", "web", "10.0.0.1:8080", "--force", "unhealthy"))
                 .isZero();
         assertThat(run("undrain", "10.0.0.1:8080")).isEqualTo(1);

@@ -38,7 +38,7 @@ class DemoTrafficTest {
     }
 
     @Test
-    void the_demo_client_fails_if_the_server_reports_an_address_other_than_the_VIP() throws Exception {
+    void the_demo_client_fails_if_the_response_body_contains_the_wrong_VIP() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread answering = answer(
                     server,

@@ -21,7 +21,7 @@ class ServerSharesTest {
         "500, 500, 0, false",
         "0, 0, 0, false"
     })
-    void the_demo_check_passes_only_if_the_answer_counts_are_proportional_to_the_server_weights(
+    void the_demo_check_passes_only_if_servers_answer_in_proportion_to_their_weights(
             int first, int second, int third, boolean follows) {
         List<String> lines = List.of("web-1 " + first, "web-2 " + second, "web-3 " + third);
         assertThat(ServerShares.parse(lines, WEIGHTS).followsWeights()).isEqualTo(follows);

@@ -15,7 +15,7 @@ class AddressHookChecksTest {
 
     @ParameterizedTest
     @CsvSource({"/bin/sh, 0", "/no/such/hook, 1", "/etc/passwd, 1", "/etc, 1"})
-    void an_address_hook_is_reported_if_its_program_is_missing_or_not_executable(String program, int problems) {
+    void the_doctor_complains_if_the_address_hook_is_missing_or_not_executable(String program, int problems) {
         Settings withoutHook = Settings.DEFAULT.withCommands(Map.of("cloud", List.of(program, "argument")));
         assertThat(AddressHookChecks.examine(withoutHook)).isEmpty();
         assertThat(Finding.texts(AddressHookChecks.examine(withoutHook.withAddressHook(Optional.of("cloud")))))

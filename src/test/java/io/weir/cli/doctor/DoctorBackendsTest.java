@@ -100,8 +100,9 @@ class DoctorBackendsTest {
                 .contains("PROBLEM", "another router");
     }
 
+    /** It is a problem if a backend is unreachable, or if it sends its replies through the backup. */
     @Test
-    void on_a_vrrp_backup_doctor_reports_backends_that_are_unreachable_or_reply_through_this_host() throws Exception {
+    void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         assertThat(examine("udp", backup, "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.9.0.1"))
                 .containsExactly(

@@ -90,7 +90,7 @@ class HostChecksTest {
         "true, true, WARNING, ethtool -K eth0 lro off",
         "true, false, GOOD, why the faster native mode is not used"
     })
-    void a_nic_is_checked_for_carrier_and_lro(boolean isUp, boolean merges, Finding.Level level, String text) {
+    void a_nic_is_flagged_if_it_is_down_or_uses_lro(boolean isUp, boolean merges, Finding.Level level, String text) {
         NetworkLink link =
                 new NetworkLink(2, "eth0", 1, Optional.empty(), 1, 1500, 0, 0, isUp, false, Optional.of("pci"));
         Finding finding = DataPathChecks.nic(link, XdpMode.TC, Optional.of("igb"), merges);
@@ -99,7 +99,7 @@ class HostChecksTest {
     }
 
     @Test
-    void a_drop_counter_is_reported_only_if_doctor_can_suggest_a_fix() {
+    void the_doctor_command_reports_only_drops_for_which_it_knows_a_fix() {
         assertThat(DataPathChecks.counts(new Table(190, 200), Map.of(Reason.NO_ROOM, 3L, Reason.NOT_IP, 9L)))
                 .containsExactly(
                         warning("95 of 100 connection slots are in use: raise :max-connections"),

@@ -22,7 +22,8 @@ class HostRequirementsTest {
     }
 
     @Test
-    void startup_fails_for_a_non_local_bind_address_but_not_if_one_of_two_interfaces_is_missing() {
+    void startup_fails_if_a_bind_address_does_not_belong_to_this_host() {
+        // The missing interface "weir-none0" is not an error, because the listener has another interface.
         String file = """
                 {:proxies [{:name "web" :listen {:interfaces ["lo" "weir-none0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:metrics {:enabled true :bind "203.0.113.7"} :admin-api {:enabled true}

@@ -46,7 +46,7 @@ class KeepalivedHostChecksTest {
     }
 
     @Test
-    void under_selinux_the_example_keepalived_conf_causes_a_warning_until_the_policy_is_installed() throws IOException {
+    void doctor_warns_if_selinux_is_enforcing_and_the_weir_keepalived_module_is_missing() throws IOException {
         Path example = Path.of("cluster-config/keepalived-lb-1.conf");
         assertThat(selinux(example)).isEmpty();
         write("sys/fs/selinux/enforce", "1");

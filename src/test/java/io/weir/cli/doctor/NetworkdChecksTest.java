@@ -27,7 +27,7 @@ class NetworkdChecksTest {
             configured | Address = 192.0.2.80/32   | ''                       | false |
             unmanaged  | ''                        | ''                       | true  |
             """)
-    void a_vip_that_systemd_networkd_could_remove_is_reported(
+    void doctor_reports_a_vip_that_systemd_networkd_could_remove(
             String state, String line, String dropIn, boolean moves, String advice) throws IOException {
         write(
                 "run/systemd/netif/links/2",

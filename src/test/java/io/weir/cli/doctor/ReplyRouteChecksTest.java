@@ -29,8 +29,9 @@ class ReplyRouteChecksTest {
         "192.0.2.254, 10.9.0.0/28, WARNING",
         "10.0.0.254, 192.0.2.80, PROBLEM"
     })
-    void doctor_checks_that_the_router_of_the_backends_gets_a_bgp_route_to_the_nat_source_addresses(
+    void the_doctor_checks_that_bgp_announces_the_nat_source_addresses(
             String router, String exported, Finding.Level level) {
+        // The route must be announced to the router of the backends.
         BgpStatus status = new BgpStatus(
                         List.of(),
                         List.of(new BgpStatus.Session("router1", router, "established", List.of(exported), "")),

@@ -114,7 +114,7 @@ class ServiceChecksTest {
     }
 
     @Test
-    void the_log_and_credential_directories_that_systemd_creates_are_not_reported_as_inaccessible() {
+    void directories_that_systemd_creates_for_the_service_count_as_accessible() {
         assertThat(obstacles("""
                 :access-log {:enabled true :path "/var/log/weir/access.log"}
                 :admin-api {:enabled true :port 18081 :api-key-file "/run/credentials/weir.service/key"}""")).isEmpty();

@@ -36,7 +36,7 @@ class UnhealthyTargetsTest {
     private static final StoppingRigs STOPPING = new StoppingRigs();
 
     @Test
-    void an_unhealthy_target_is_one_warning_even_if_it_is_in_two_pools() {
+    void an_unhealthy_target_in_two_pools_causes_only_one_warning() {
         String route = ":source-routes [{:source \"192.168.0.0/16\" :targets [\"10.0.0.1:80\" \"10.0.0.2:80\"]}]";
         assertThat(examine(2, 1, route, Set.of())).containsExactly(warning(FAILS + REMEDY));
     }
@@ -63,7 +63,7 @@ class UnhealthyTargetsTest {
 
     /** After an upgrade, the node may still run the old version. The file is a recorded response of such a node. */
     @Test
-    void the_unhealthy_targets_of_a_node_of_release_dce33878_are_listed() throws IOException {
+    void unhealthy_targets_are_listed_even_if_the_node_runs_an_older_release() throws IOException {
         byte[] health = Files.readAllBytes(Path.of("src/test/resources/io/weir/cli/doctor/health-dce33878.json"));
         HttpServer node = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         node.createContext("/api/v1/health", exchange -> {

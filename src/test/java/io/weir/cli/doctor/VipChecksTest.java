@@ -102,7 +102,7 @@ class VipChecksTest {
     }
 
     @Test
-    void doctor_reports_missing_weir_settings_in_a_keepalived_conf_that_was_written_for_haproxy() throws IOException {
+    void doctor_reports_what_weir_needs_in_a_keepalived_conf_written_for_haproxy() throws IOException {
         String file = """
                 vrrp_script check { script "SCRIPT" }
                 vrrp_instance clients { virtual_ipaddress { ADDRESS } }

@@ -115,7 +115,7 @@ class TypedFilesTest {
                 "rsa.crt | rsa.crt | the TLS key DIR/rsa.crt has no 'BEGIN PRIVATE KEY': name the PEM file that has the key",
                 "rsa.crt | old.key | the TLS key DIR/old.key has no 'BEGIN PRIVATE KEY': convert it with openssl pkcs8 -topk8 -nocrypt -in DIR/old.key",
             })
-    void an_unusable_certificate_or_key_is_refused_with_its_line_number(String certificate, String key, String why)
+    void the_error_for_an_unusable_tls_file_names_the_configuration_line(String certificate, String key, String why)
             throws IOException {
         Path config = config(
                 ":admin-api {:enabled true\n :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");

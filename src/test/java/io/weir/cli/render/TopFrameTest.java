@@ -23,7 +23,10 @@ class TopFrameTest {
              "volume":{"active":%d,"packets-to-target":%d,"bytes-to-target":%d,"packets-to-client":0,"bytes-to-client":0}}
             """;
 
-    /** Each row serves as an element of both the health response and the traffic response. */
+    /**
+     * Fake admin API data at one point in time. {@code rows} has one JSON object per target, and is used as both the
+     * health response and the traffic response.
+     */
     private record Sample(long seconds, JsonNode rows, List<FailureView> failures) {
         TrafficCounters traffic() {
             return new TrafficCounters(
@@ -93,7 +96,7 @@ class TopFrameTest {
     }
 
     @Test
-    void failed_connections_are_shown_under_their_target_or_under_their_proxy_if_no_target_was_chosen()
+    void a_failure_is_shown_under_its_target_or_else_under_its_proxy()
             throws IOException {
         TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))

@@ -30,7 +30,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void addresses_are_written_to_networkd_drop_ins_unless_networkd_does_not_manage_their_interface() {
+    void an_address_is_written_to_a_drop_in_only_if_networkd_manages_its_interface() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.add(List.of("192.0.2.80/32 dev lo", "2001:db8::80/128 dev lo", "192.0.2.81/32 dev absent"));
         assertThat(dropIns.files()).containsOnlyKeys(root.resolve(DROP_IN));
@@ -61,8 +61,9 @@ class DistributionFilesTest {
                 .contains("ManageForeignRoutes=no");
     }
 
+    /** On this host, BIRD's configuration is /etc/bird.conf, and is not in a subdirectory of /etc. */
     @Test
-    void undoing_a_setup_covers_networkd_drop_ins_and_a_bird_conf_located_directly_in_etc() throws IOException {
+    void undoing_a_setup_removes_the_networkd_drop_ins_and_restarts_bird() throws IOException {
         write("etc/bird.conf", "");
         write("etc/bird.conf.old", "");
         write("etc/weir/setup-record", """

@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_healthy_result_is_sent_to_the_peers_once_if_the_nodes_divide_the_health_checks() {
+    void nodes_that_divide_the_health_checks_send_a_healthy_result_only_once() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(0));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));
@@ -153,8 +153,9 @@ class DividedChecksTest extends FactExchangeFixture {
                         fact -> assertThat(((SharedFact.Health) fact).healthy()).isTrue());
     }
 
+    /** This applies to the peer's first result for the target. */
     @Test
-    void a_peers_first_healthy_result_does_not_override_a_failed_check_on_this_node() {
+    void a_healthy_result_from_a_peer_does_not_override_a_failed_local_check() {
         FactExchange exchange = exchange(SHARING);
         exchange.decided(List.of(new Decision.Checked(TARGET, false, "timeout")), at(1));
         exchange.received(

@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_60_seconds_for_a_dead_peer_if_connections_are_counted_every_30_seconds() {
+    void a_drain_waits_two_counting_intervals_for_a_dead_peer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
@@ -125,7 +125,8 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_peer_can_cancel_a_drain_restored_at_startup_even_with_a_very_old_timestamp() {
+    void a_peer_can_cancel_a_drain_that_this_node_restored_at_startup() {
+        // The peer's cancellation wins even if its timestamp is very old.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

@@ -61,8 +61,9 @@ class FactExchangeTest extends FactExchangeFixture {
         assertThat(sent.getLast()).isEqualTo(new FactFrame.Done(0));
     }
 
+    /** A node without live peers is ready after three seconds. */
     @Test
-    void a_node_is_ready_once_it_has_a_peers_target_states_or_has_been_alone_for_three_seconds() {
+    void a_node_is_ready_once_a_peer_has_sent_its_target_states() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.tick(at(10_000));
         assertThat(exchange.isReady()).isFalse();

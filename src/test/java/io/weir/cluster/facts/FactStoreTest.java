@@ -95,7 +95,8 @@ class FactStoreTest {
     }
 
     @Test
-    void the_store_keeps_the_state_of_an_unknown_target_and_returns_it_when_the_target_is_configured() {
+    void the_state_of_an_unknown_target_is_kept_until_the_target_is_configured() {
+        // Configuring the target returns the stored state, but only once.
         store.put(KEY, DOWN, 0, 0);
 
         assertThat(store.configured(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));

@@ -44,7 +44,7 @@ class HandshakeTest {
     }
 
     @Test
-    void if_both_sides_share_several_keys_the_first_one_in_the_keyring_of_the_client_is_used() throws IOException {
+    void the_handshake_uses_the_first_shared_key_in_the_keyring_of_the_client() throws IOException {
         assertThat(Pair.of(Pair.keys(1, 2), Pair.keys(2, 1)).caller.key())
                 .isEqualTo(Pair.ONE.keys().getFirst().id());
     }
@@ -178,7 +178,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_hello_message_with_an_invalid_field_is_refused_with_the_reason_for_that_field() throws IOException {
+    void a_hello_message_with_an_invalid_field_is_refused() throws IOException {
         assertThat(refusal(Pair.ONE, new RecentNonces(), "GET / HTTP/1.1\r\n\r\n".getBytes()))
                 .isEqualTo(LinkRefusal.MALFORMED);
         assertThat(changed(bytes -> set(bytes, 4, 2))).isEqualTo(LinkRefusal.UNKNOWN_VERSION);

@@ -27,7 +27,10 @@ class InvitationsTest {
         assertThat(failureAfter(new byte[200])).hasMessageContaining("does not use the cluster protocol");
     }
 
-    /** Fetches the keys from a server that sends these bytes and then closes its side of the connection. */
+    /**
+     * Tries to fetch the cluster keys from a mock server, and returns the resulting exception. The server sends
+     * {@code reply}, and then closes its side of the connection.
+     */
     private static Throwable failureAfter(byte[] reply) throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             server.setSoTimeout(30_000);

@@ -102,7 +102,10 @@ class KeyExchangeTest {
         assertThat(publicKeyOperations).hasValue(0);
     }
 
-    /** The receiving node has never seen the session's nonce, so it cannot reject the replay as a repeated nonce. */
+    /**
+     * The session is replayed to a node that has not seen its nonce before. So the check for repeated nonces does not
+     * stop this replay.
+     */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {
         byte[] recorded = pair(new Pipe(), new Pipe()).toCalled.all();

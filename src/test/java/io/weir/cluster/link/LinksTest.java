@@ -200,7 +200,7 @@ class LinksTest {
     }
 
     @Test
-    void a_connection_that_ends_before_the_node_begins_accepting_is_not_counted_as_refused() throws IOException {
+    void a_connection_closed_before_the_listener_starts_does_not_count_as_refused() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),
@@ -295,7 +295,8 @@ class LinksTest {
     }
 
     @Test
-    void a_peer_that_does_not_read_fills_a_bounded_queue_without_blocking_the_sender() throws Exception {
+    void sending_fails_instead_of_blocking_if_the_peer_stops_reading() throws Exception {
+        // The send queue is bounded, so it fills up.
         CountDownLatch release = new CountDownLatch(1);
         Links to = node("127.0.0.1", "listener", Pair.ONE, (kind, peer, frame) -> {
             try {

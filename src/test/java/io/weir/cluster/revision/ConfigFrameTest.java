@@ -12,7 +12,8 @@ class ConfigFrameTest {
     private static final byte[] WITHOUT_ROLES = "\0\0\0\6serves\0\0\0\2ab\0\0\0\4true".getBytes(StandardCharsets.UTF_8);
 
     @Test
-    void vrrp_roles_are_an_optional_last_field_so_that_frames_of_older_versions_stay_readable() {
+    void a_frame_is_readable_with_or_without_vrrp_roles() {
+        // The roles are an optional last field, because older versions do not send them.
         ConfigFrame frame = new ConfigFrame.Serves("ab", true, List.of("backup", "master"));
 
         assertThat(frame.bytes()).startsWith(WITHOUT_ROLES);

@@ -40,7 +40,7 @@ class EffectsTest {
     }
 
     @Test
-    void the_preview_of_a_configuration_change_counts_ipv6_targets_behind_an_ipv4_vip() {
+    void the_change_summary_takes_ipv6_targets_of_an_ipv4_vip_into_account() {
         Desired translated = fullNat("\"[2001:db8::1]:80\"");
 
         assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"[2001:db8::2]:80\""), Map.of()))
@@ -56,7 +56,7 @@ class EffectsTest {
     }
 
     @Test
-    void the_change_summary_gives_no_percentage_if_the_targets_are_read_from_a_file() {
+    void the_change_summary_omits_the_share_of_moved_connections_for_targets_from_a_file() {
         Desired file = web("{:file \"web.txt\"}");
 
         assertThat(Effects.between(file, web("{:file \"web.txt\"} \"10.0.0.3:80\""), Map.of()))

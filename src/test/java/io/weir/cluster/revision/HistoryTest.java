@@ -67,7 +67,7 @@ class HistoryTest {
     }
 
     @Test
-    void two_nodes_that_start_with_different_access_lists_conflict_until_the_configuration_is_changed() {
+    void different_initial_access_lists_are_a_conflict_until_the_configuration_changes() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -79,9 +79,9 @@ class HistoryTest {
                 .isEmpty();
     }
 
-    /** A revision stores the contents of the access lists after the configuration text. Older versions omit them. */
+    /** A revision holds the configuration text and the access lists. Older Weir versions store only the text. */
     @Test
-    void two_nodes_that_start_with_the_same_file_do_not_conflict_if_only_one_stores_its_access_lists() {
+    void initial_revisions_with_and_without_access_lists_do_not_conflict() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);
@@ -101,7 +101,8 @@ class HistoryTest {
     }
 
     @Test
-    void a_revision_that_branches_off_a_pruned_part_of_the_history_is_reported_as_lost() {
+    void a_conflicting_revision_is_reported_as_lost_even_if_its_parent_is_very_old() {
+        // The parent is revision 1. Revisions 2 to 10 have already been pruned from the history.
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 
@@ -110,7 +111,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_conflicting_initial_revision_is_not_reported_again_after_the_conflict_was_settled() {
+    void a_settled_conflict_between_initial_revisions_is_not_reported_again() {
         Header first = chain(1).getFirst();
         Header other = revision(Optional.empty(), 2, "other");
         History history = of(List.of(first, other));

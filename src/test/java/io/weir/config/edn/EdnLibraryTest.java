@@ -18,7 +18,7 @@ import us.bpsm.edn.parser.Parsers;
 final class EdnLibraryTest {
 
     @Test
-    void random_documents_parse_as_with_edn_java() {
+    void weir_and_the_reference_library_parse_random_edn_documents_identically() {
         Seed.times(2000, random -> {
             String text = value(random, 4);
             Object expected = Parsers.newParser(Parsers.defaultConfiguration()).nextValue(Parsers.newParseable(text));

@@ -43,7 +43,7 @@ final class EdnReaderTest {
     }
 
     @Test
-    void the_error_for_a_missing_quote_escapes_control_characters() {
+    void control_characters_are_escaped_in_the_error_message_about_a_missing_quote() {
         assertThatThrownBy(() -> EdnReader.read("{:name \"web :address \"\177th0\"}", 100))
                 .hasMessage("a quote is missing before \\u007fth0");
     }

@@ -24,7 +24,7 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
-    /** Returns the reported changes in behavior that the importer has classified with an {@link Effect}. */
+    /** Returns the differences that the importer reported. Leaves out remarks that have no {@link Effect}. */
     public static List<Difference> allOf(Import imported) {
         return imported.draft.remarks.effects().stream()
                 .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))

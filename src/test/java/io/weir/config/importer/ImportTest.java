@@ -164,7 +164,7 @@ class ImportTest extends ImportFixture {
     }
 
     @Test
-    void importing_one_dual_stack_port_does_not_enable_ipv6_on_the_other_ports_of_the_service() throws Exception {
+    void the_import_enables_ipv6_only_on_ports_that_had_an_ipv6_listener() throws Exception {
         Import imported = imported("N listen [::]:80; listen 81; listen 80 udp;");
 
         assertThat(Imports.desired(imported).proxies())

@@ -39,6 +39,7 @@ class ForwardingKeysTest {
         return ServiceOptions.of(file.desired().proxies().getFirst(), protocol, Settings.DEFAULT);
     }
 
+    /** Translation is needed if, for example, a VIP is IPv6 and all default targets are IPv4. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         :address '2001:db8::80'                  | V4 | ``
@@ -50,8 +51,7 @@ class ForwardingKeysTest {
         :address '192.0.2.80'                    | V4 | :cross-family true :source-routes [{:source '10.1.0.0/16' :target V6}]
         :address '192.0.2.80'                    | V4 | :cross-family true :sni-routes [{:sni-hostname 'a.example' :target V6}]
         """)
-    void ipv4_ipv6_translation_is_on_if_requested_or_if_the_default_targets_lack_the_address_family_of_a_VIP(
-            String listen, String targets, String keys) {
+    void ipv4_ipv6_translation_is_on_if_it_is_requested_or_needed(String listen, String targets, String keys) {
         assertThat(options(file(listen, targets, FULL_NAT + keys), Protocol.TCP).flags())
                 .contains(Flag.CROSS_FAMILY);
     }
@@ -95,7 +95,7 @@ class ForwardingKeysTest {
         ``                      | :per-datagram true :session-persistence {:timeout-sec 60} | per-datagram: :session-persistence keeps each client on one target
         ``                      | :on-idle :close                              | :keep or :reset
         """)
-    void an_unusable_option_is_refused_with_its_name_and_advice(String listen, String keys, String message) {
+    void an_unusable_option_is_refused_with_a_helpful_error_message(String listen, String keys, String message) {
         assertThatThrownBy(() -> file(listen, "V4", keys))
                 .isInstanceOfSatisfying(
                         ConfigException.class,
@@ -113,7 +113,7 @@ class ForwardingKeysTest {
 
     @ParameterizedTest
     @CsvSource({":nat", ":full-nat", ":dsr"})
-    void the_per_datagram_option_affects_only_the_udp_listener_in_every_forwarding_mode(String mode) {
+    void the_per_datagram_option_applies_to_udp_but_not_to_tcp(String mode) {
         ConfigFile file = file(":address '192.0.2.80'", "V4", ":per-datagram true :mode " + mode);
 
         assertThat(options(file, Protocol.UDP).flags()).contains(Flag.PER_DATAGRAM);
@@ -146,8 +146,9 @@ class ForwardingKeysTest {
                 .contains("proxies[0].source-addresses: does nothing");
     }
 
+    /** With revisions, the proxies are stored outside this file, so they may still use these settings. */
     @Test
-    void settings_for_proxies_cause_no_warning_if_the_proxies_are_in_the_shared_configuration() {
+    void settings_that_no_proxy_uses_cause_no_warning_if_revisions_are_enabled() {
         String text =
                 "{:proxies [] :settings {:revisions %s :source-addresses [\"192.0.2.81\"] :health-check-defaults {:type :tcp}}}";
 

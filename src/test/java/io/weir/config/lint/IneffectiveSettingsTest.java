@@ -101,7 +101,7 @@ final class IneffectiveSettingsTest {
                 "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
                 "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check",
             })
-    void a_settings_section_without_enabled_true_causes_a_warning(String settings, String warning) {
+    void a_section_that_is_configured_but_not_enabled_causes_a_warning(String settings, String warning) {
         assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")
                         .warnings())
                 .containsExactly("web.edn:2: " + warning);
@@ -170,7 +170,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void weights_in_a_group_with_an_srv_target_are_never_reported_as_mistyped_percentages() {
+    void a_group_with_an_srv_target_gets_no_note_about_mistyped_percentages() {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.2\" :port 80 :weight 45}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy, ""))).isEmpty();

@@ -143,7 +143,8 @@ class SetupTest {
     }
 
     @Test
-    void two_node_full_nat_needs_a_source_address_if_the_backends_are_not_on_the_VIP_interface() {
+    void a_full_nat_pair_needs_a_source_address_for_backends_on_another_interface() {
+        // The VIP is on eth0, and the backend is reached through eth1.
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
 
@@ -157,7 +158,7 @@ class SetupTest {
         "2001:db8::10, 192.0.2.21:8443, 192.0.2.81, 192.0.2.81/32 dev eth0",
         "192.0.2.10, [2001:db8:1::1]:8443, 2001:db8:1::81, 2001:db8:1::81/128 dev eth1"
     })
-    void two_node_full_nat_needs_a_source_address_if_the_VIP_and_the_backends_differ_in_ip_version(
+    void a_full_nat_pair_needs_a_source_address_to_translate_between_ip_versions(
             String vip, String target, String source, String moved) throws IOException {
         assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
@@ -173,7 +174,8 @@ class SetupTest {
     }
 
     @Test
-    void two_node_full_nat_uses_the_ipv4_VIP_as_source_address_for_both_ipv4_and_ipv6_clients() throws IOException {
+    void a_full_nat_pair_uses_its_ipv4_VIP_as_source_for_all_clients() throws IOException {
+        // The backend has only IPv4, so IPv6 clients get the IPv4 source address too.
         Desired desired =
                 read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FirstHost()));
 
@@ -261,7 +263,8 @@ class SetupTest {
     }
 
     @Test
-    void BGP_is_refused_in_NAT_mode_or_without_an_on_link_router_of_the_VIPs_family() {
+    void a_BGP_setup_is_refused_with_NAT_mode_or_an_unusable_router() {
+        // The router must be directly connected, and must have the same IP version as the VIP.
         assertThatThrownBy(() -> routed(Mode.NAT, "203.0.113.80", "192.0.2.1"))
                 .hasMessageEndingWith("add --mode dsr or --mode full-nat");
         assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "2001:db8::1"))
@@ -348,7 +351,8 @@ class SetupTest {
     }
 
     @Test
-    void a_vip_that_the_host_already_has_is_added_at_boot_only_if_it_came_from_an_earlier_setup() {
+    void setup_adds_an_existing_vip_at_boot_only_if_an_earlier_setup_did() {
+        // The host already has 192.0.2.251. The argument lists the addresses that an earlier setup adds at boot.
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
@@ -412,7 +416,8 @@ class SetupTest {
     }
 
     @Test
-    void setup_fails_without_a_usable_gateway_or_if_no_backend_has_the_ip_version_of_the_VIP() {
+    void setup_fails_if_the_gateway_or_the_backends_are_unusable() {
+        // The cases: no gateway, a gateway outside this host's networks, and an IPv6 VIP with only IPv4 backends.
         assertThatThrownBy(() -> Setup.of(pair(List.of("192.0.2.10"), List.of()), new FirstHost()))
                 .isInstanceOf(SetupException.class)
                 .hasMessageContaining("10.0.0.1")

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 class ReasonsTest {
 
     /**
-     * Reasons that count as drops although the BPF function {@code is_drop()} returns false for them. Most drops go
-     * through the BPF function {@code refuse()}, but the data path counts these reasons without calling it.
+     * The reasons whose verdict in {@code bpf/abi/reason.h} is DROPPED_ELSEWHERE. Their packets are dropped outside the
+     * usual BPF function {@code refuse()}, for example by a NIC. The BPF function {@code is_drop()} applies only to
+     * refused packets, so it returns false for these reasons.
      */
     private static final Set<Reason> NEVER_REFUSED =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
@@ -40,7 +41,7 @@ class ReasonsTest {
     }
 
     @Test
-    void reasons_that_count_as_drops_outside_the_usual_drop_path_are_declared_as_dropped() {
+    void the_java_enum_shows_the_verdict_DROPPED_ELSEWHERE_as_DROPPED() {
         assertThat(NEVER_REFUSED).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 

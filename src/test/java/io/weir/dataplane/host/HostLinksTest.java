@@ -45,14 +45,15 @@ class HostLinksTest {
     }
 
     @Test
-    void a_nic_gets_the_tag_stripping_flag_only_if_it_strips_vlan_tags_and_has_vlan_devices() {
+    void a_nic_that_strips_tags_is_flagged_only_if_it_has_vlan_devices() {
+        // A NIC that does not strip VLAN tags is never flagged.
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();
     }
 
     @Test
-    void a_vlan_device_on_a_bond_sets_the_tag_stripping_flag_on_the_bond_and_its_members() {
+    void a_vlan_on_a_bond_marks_the_bond_and_its_members_as_stripping_tags() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);

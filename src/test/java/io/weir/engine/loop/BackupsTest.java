@@ -51,7 +51,7 @@ class BackupsTest {
             :failback false                   | -1 -2 +1 -3 -4    | 1
             :failback false                   | d1 d2 u1          | 1
             """)
-    void the_expected_targets_serve_after_failures_recoveries_and_drains(String keys, String events, String serving) {
+    void traffic_fails_over_and_back_as_targets_fail_recover_or_drain(String keys, String events, String serving) {
         apply(":default-target " + TARGETS + " " + Objects.requireNonNullElse(keys, ""));
         Stream.of(events.split(" ")).forEach(this::happen);
 
@@ -70,7 +70,7 @@ class BackupsTest {
     }
 
     @Test
-    void without_failback_a_route_stays_on_its_backup_even_if_another_route_uses_the_recovered_primary() {
+    void without_failback_only_a_route_that_has_no_backup_returns_to_the_recovered_primary() {
         apply(
                 ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
         happen("-1");

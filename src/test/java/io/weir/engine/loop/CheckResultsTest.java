@@ -104,8 +104,9 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
+    /** The proxy uses "reject", so it does not fall back to unchecked targets when no target is healthy. */
     @Test
-    void a_proxy_set_to_reject_waits_for_its_own_first_check_even_if_a_peer_reports_the_target_healthy() {
+    void a_healthy_report_from_a_peer_does_not_replace_the_first_local_check() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
         assertThat(weights()).containsExactly(0, 0);
 
@@ -163,7 +164,7 @@ class CheckResultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " reject"})
-    void the_alert_for_no_healthy_targets_distinguishes_failed_targets_from_missing_routes(String whenNone) {
+    void the_alert_says_whether_all_targets_have_failed_or_this_host_cannot_reach_them(String whenNone) {
         healthy("web: eth0 80" + whenNone + TWO);
         foundNoRoute(1);
         assertThat(emptyGroups()).isEmpty();
@@ -249,7 +250,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void removing_a_target_does_not_tell_peers_to_clear_its_health_override() {
+    void a_health_override_is_not_cleared_on_peers_when_this_node_removes_the_target() {
         healthy("web: eth0 80" + TWO);
 
         rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));
@@ -274,7 +275,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void restored_target_state_is_applied_even_if_it_arrives_together_with_the_first_configuration() {
+    void saved_target_health_is_applied_when_it_is_queued_together_with_the_first_configuration() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {
@@ -296,7 +297,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void errors_counted_while_the_circuit_breaker_is_disabled_do_not_trip_it_once_it_is_enabled() {
+    void a_circuit_breaker_ignores_errors_from_the_time_when_it_was_disabled() {
         withBreaker();
         int index = targets().getFirst().index();
         rig.tallies.put(index, new Tally(0, 0, 0, 0, 0, 0));

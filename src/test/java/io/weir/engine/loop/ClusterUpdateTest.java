@@ -168,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_drain_from_a_peer_is_discarded_only_if_it_arrived_before_sharing_was_switched_off() {
+    void disabling_drain_sharing_discards_earlier_drains_from_peers_but_not_later_ones() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(

@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Test;
  */
 class ConvergenceTest {
 
+    /** Also checks that a listener never uses another listener's targets. */
     @Test
-    void random_configuration_changes_all_take_effect_and_listeners_only_ever_use_their_own_targets() {
+    void the_data_path_matches_the_configuration_after_random_changes() {
         Seed.times(150, random -> settled(random, 60, false).assertAllIsAsWanted());
     }
 

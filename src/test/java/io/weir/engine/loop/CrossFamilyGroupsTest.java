@@ -83,7 +83,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void ipv6_clients_are_forwarded_to_the_ipv6_address_of_a_target_as_soon_as_dns_returns_one() {
+    void ipv6_clients_switch_to_ipv6_once_dns_returns_an_ipv6_target() {
         resolve(V4);
         apply("web: eth0 80 tcp -> app.example:80", Optional.of(true));
         assertThat(hosts(Family.V6)).containsOnly(V4);
@@ -93,7 +93,8 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void a_loopback_target_attaches_the_data_path_to_lo_only_if_the_cross_family_option_is_set() {
+    void the_data_path_attaches_to_lo_only_with_the_cross_family_option() {
+        // The proxy's only target has a loopback address.
         rig.links("lo=1 eth0=2");
         rig.tell(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";

@@ -132,7 +132,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void if_all_targets_are_replaced_at_once_the_new_ones_serve_before_their_first_check() {
+    void new_targets_get_traffic_before_their_first_check_if_no_old_target_remains() {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
         checked(Status.HEALTHY, 1);
 
@@ -199,7 +199,8 @@ class DiscoveredTargetsTest {
     }
 
     /**
-     * A peer stops checking the removed target and withdraws its failure report. That must not look like a recovery.
+     * When an unhealthy target is removed, a peer stops checking it and withdraws its report that the target is down.
+     * Subscribers must not be told that the target has recovered.
      */
     @Test
     void subscribers_get_no_health_notice_for_a_target_that_has_left_the_srv_records() throws InterruptedException {

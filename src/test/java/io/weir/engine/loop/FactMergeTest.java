@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the property of {@link Fact#after} on which {@link Mailbox} relies. */
+/** Tests that merging facts with {@link Fact#after} is associative. {@link Mailbox} relies on this. */
 class FactMergeTest {
 
     private static final NodeId NODE = new NodeId("lb-1");

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class MailboxTest {
 
     @Test
-    void any_number_of_queued_facts_become_one_fact_with_the_latest_result_of_each_target() {
+    void queued_health_events_are_merged_and_keep_the_latest_result_of_each_target() {
         Mailbox mailbox = new Mailbox();
         for (int count = 1; count <= 40; count++) {
             Map<ProxyTarget, Optional<Checked>> latest = new HashMap<>();

@@ -302,9 +302,11 @@ final class RandomHistory {
     }
 
     /**
-     * Returns the listener's key with the protocol always set to TCP, so that the test treats TCP and UDP listeners
-     * on one address and port as the same listener. When a proxy changes from TCP to UDP, its TCP listener may
-     * briefly use the proxy's new routes. The test must not report that as an error.
+     * Returns the listener's key with the protocol set to TCP. The test thus treats the TCP and UDP listeners on one
+     * address and port as one listener.
+     *
+     * <p>This prevents a false failure. While a proxy changes from TCP to UDP, its old TCP listener may briefly use the
+     * new routes, and that is allowed.
      */
     private static ServiceKey place(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

@@ -170,7 +170,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_reload_refuses_a_missing_interface_only_if_it_is_newly_configured() {
+    void a_reload_cannot_add_a_missing_interface_but_can_keep_one_that_has_disappeared() {
         assertThat(replace("web: eth00 80 tcp -> 10.0.0.1:80").exceptionNow())
                 .hasMessageContaining("'web' cannot listen on eth00: there is no interface of this name");
         assertThat(rig.dataplane.takeWrites()).isEmpty();

@@ -47,7 +47,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_target_known_only_from_a_peer_is_installed_in_the_data_path_but_gets_no_new_connections() {
+    void a_target_known_only_from_a_peer_gets_no_new_connections() {
         storeReplica();
         rig.tell(new Event.PathsChanged(Map.of(OWN, "eth0", PEERS, "eth1")));
 
@@ -59,7 +59,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_target_known_only_from_a_peer_stays_installed_across_a_restart_until_its_last_flow_ends() {
+    void a_peers_target_stays_installed_while_it_has_flows_even_across_a_restart() {
         storeReplica();
         rig.restart();
         start();
@@ -73,7 +73,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_target_of_replicated_flows_keeps_its_index_when_it_is_added_to_the_configuration() {
+    void adding_a_peers_target_to_the_local_configuration_does_not_change_its_index() {
         storeReplica();
         apply(PEERS);
         storeReplica();
@@ -84,7 +84,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_data_path_handles_packets_to_a_removed_listener_until_the_last_replicated_flow_ends() {
+    void a_removed_listeners_port_stays_installed_until_its_last_replicated_flow_ends() {
         storeReplica();
         rig.submit(new Event.RemoveProxy("web")).join();
         rig.pass(AFTER_REUSE_DELAY_MS);

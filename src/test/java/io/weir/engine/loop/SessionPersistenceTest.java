@@ -40,13 +40,14 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void with_persistence_two_proxies_choose_the_same_hosts_even_if_the_target_ports_differ() {
+    void two_persistent_proxies_send_a_client_to_the_same_host_despite_different_target_ports() {
         rig.apply(HTTP, HTTPS);
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
 
+    /** The route and the proxy list the same hosts, on different ports. */
     @Test
-    void with_persistence_a_client_gets_the_same_host_from_a_route_as_from_another_proxy_with_the_same_hosts() {
+    void a_persistent_route_and_a_persistent_proxy_send_a_client_to_the_same_host() {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");
@@ -54,7 +55,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void without_persistence_the_same_hosts_on_different_ports_get_different_lookup_tables() {
+    void two_proxies_without_persistence_get_different_lookup_tables_if_their_target_ports_differ() {
         rig.apply(HTTP.replace(" persistent", ""), HTTPS.replace(" persistent", ""));
         assertThat(hosts(443)).hasSameSizeAs(hosts(80)).isNotEqualTo(hosts(80));
     }

@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void released_space_is_reused_even_if_the_previous_search_had_already_passed_it() {
+    void a_search_finds_released_space_that_lies_before_the_previous_result() {
         space.take(new Slice(0, 20));
         assertThat(space.find(5)).hasValue(20);
 
@@ -52,7 +52,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void with_one_free_slot_left_only_a_lookup_table_of_size_one_fits() {
+    void only_a_one_slot_table_fits_into_the_last_free_slot() {
         space.take(new Slice(0, SliceSpace.CAPACITY - 1));
 
         assertThat(space.allows(251)).isFalse();

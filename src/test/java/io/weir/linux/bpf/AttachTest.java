@@ -161,7 +161,8 @@ class AttachTest {
     }
 
     @Test
-    void waiting_for_network_changes_returns_after_an_address_is_added_or_after_close() throws Exception {
+    void adding_an_address_wakes_a_thread_that_waits_for_network_changes() throws Exception {
+        // Closing the listener must wake the thread too.
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         CompletableFuture<Boolean> told = CompletableFuture.supplyAsync(changes::await);
         namespaces.in("a", "ip address add 10.9.8.1/24 dev left");
@@ -177,7 +178,7 @@ class AttachTest {
     }
 
     @Test
-    void closing_a_network_change_listener_does_not_fail_if_its_file_descriptors_are_already_closed() throws Exception {
+    void a_network_change_listener_can_be_closed_after_releasing_its_descriptors() throws Exception {
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();

@@ -35,7 +35,7 @@ class KernelProbesTest {
     }
 
     @Test
-    void probes_distinguish_features_that_the_kernel_has_from_unknown_ones() {
+    void probes_detect_supported_features_and_reject_made_up_ones() {
         KernelProbes probes = KernelProbes.ifPermitted().orElseThrow();
         assertThat(probes.hasJit()).isTrue();
         assertThat(probes.hasCompareAndExchange()).isTrue();
@@ -52,7 +52,8 @@ class KernelProbesTest {
     }
 
     @Test
-    void all_features_are_detected_with_only_four_capabilities_and_a_faked_old_kernel_version() {
+    void all_features_are_detected_even_if_the_kernel_reports_an_old_version() {
+        // The process is not fully privileged: it has only the four capabilities listed here.
         assertThat(report("setarch", "--uname-2.6", "setpriv", "--bounding-set=-all,+bpf,+net_admin,+net_raw,+perfmon"))
                 .startsWith("2.6.")
                 .endsWith(" " + TcHook.Kind.ofKernel() + " missing: []");

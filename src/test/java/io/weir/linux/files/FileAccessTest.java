@@ -63,7 +63,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void access_through_a_symlink_depends_on_the_links_directory_and_on_the_file_it_points_to() throws IOException {
+    void the_access_check_of_a_symlink_covers_its_directory_and_its_target() throws IOException {
         mode(folder, "rwxr-xr-x");
         mode(file, "rw-r--r--");
         Path open = Files.createDirectory(directory.resolve("open"));

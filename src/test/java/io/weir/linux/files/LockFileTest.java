@@ -86,7 +86,8 @@ class LockFileTest {
     }
 
     @Test
-    void a_write_lock_on_the_legacy_lock_file_conflicts_only_with_a_lock_on_the_same_byte() throws IOException {
+    void old_and_new_weir_versions_cannot_lock_the_same_byte_at_once() throws IOException {
+        // The other process acts as an old version: it takes write locks on the legacy lock file.
         assertThat(other("0", former, "write", 7)).isEqualTo("locked");
         assertThat(file.tryLock(7)).isEmpty();
         assertThat(file.holder(7)).isEqualTo(Optional.of(others.getFirst().pid()));
@@ -98,7 +99,7 @@ class LockFileTest {
     }
 
     @Test
-    void two_processes_cannot_lock_the_same_byte_of_the_current_lock_file() throws IOException {
+    void locking_fails_if_another_process_has_locked_the_same_byte() throws IOException {
         file.tryLock(1).orElseThrow().close();
         assertThat(other("0", directory.resolve("pins.lock"), "write", 7)).isEqualTo("locked");
         assertThat(file.tryLock(7)).isEmpty();

@@ -55,7 +55,7 @@ class SafePathTest {
     }
 
     @Test
-    void a_symlink_or_directory_of_an_untrusted_user_is_refused_with_its_path_and_owner() throws IOException {
+    void a_symlink_or_directory_is_refused_if_an_untrusted_user_owns_it() throws IOException {
         Path directory = Files.createDirectory(root.resolve("directory"));
         Path link = Files.createSymbolicLink(root.resolve("link"), root.resolve("elsewhere"));
         for (Path theirs : List.of(directory, link)) {
@@ -93,7 +93,7 @@ class SafePathTest {
     }
 
     @Test
-    void a_group_writable_directory_is_accepted_only_for_system_groups() throws IOException {
+    void a_group_writable_directory_is_accepted_only_if_it_belongs_to_a_system_group() throws IOException {
         Path shared = mode("rwxrwxr-x", Files.createDirectory(root.resolve("shared")));
         Files.setAttribute(shared, "unix:gid", 110); // a system group, like the one that owns Ubuntu's /var/log
         assertThat(SafePath.resolve(shared)).isEqualTo(shared);

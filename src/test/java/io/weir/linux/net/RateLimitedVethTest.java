@@ -41,8 +41,9 @@ class RateLimitedVethTest {
                 .contains("two@one");
         assertThat(namespaces.in("a", "ip address show one; ip address show two"))
                 .doesNotContain("inet");
-        // The limit is 1,000 packets per second. The tbf qdisc charges each 1,500-byte packet an extra 60,000 bytes of
-        // configured overhead, so the rate is 1,000 * 61,500 bytes per second, or 492 Mbit/s.
+        // The limit is 1,000 packets per second, but the tbf qdisc can only limit bytes. So tbf is set to add 60,000
+        // bytes to each packet's size, which makes the real size negligible. With 1,500-byte packets, the rate is 1,000
+        // * 61,500 bytes per second, or 492 Mbit/s.
         assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit", "overhead 60000");
 
         NetworkNamespace.run(namespaces.path("a"), () -> {

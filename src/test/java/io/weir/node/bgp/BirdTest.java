@@ -84,7 +84,7 @@ Table master4:
     }
 
     @Test
-    void a_problem_is_reported_if_BIRD_does_not_announce_a_prefix_of_the_NAT_source_addresses() {
+    void a_problem_is_reported_if_BIRD_does_not_announce_a_source_prefix() {
         List<Cidr> prefixes = List.of(Cidr.parse("10.9.0.1/32"), Cidr.parse("10.9.0.0/28"));
         List<BgpStatus.Source> sources = prefixes.stream()
                 .map(prefix -> new BgpStatus.Source(prefix, Optional.empty()))

@@ -19,8 +19,9 @@ class SourcePrefixesTest {
                 """.formatted(keys, settings), "weir.edn");
     }
 
+    /** Each address is announced as a host route (/32 or /128). */
     @Test
-    void a_node_announces_each_NAT_source_network_and_a_host_route_for_each_address_that_it_uses_there() {
+    void a_node_announces_the_NAT_source_networks_and_its_own_addresses_in_them() {
         String settings = """
                 :bgp {:enabled true} :source-networks ["10.9.0.0/28" "2001:db8:9::/64"]
                 :source-addresses ["10.9.0.1" "10.9.1.1" "2001:db8:9::1"]""";

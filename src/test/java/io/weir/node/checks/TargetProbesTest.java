@@ -115,7 +115,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_failed_check_is_classified_as_a_local_fault_by_its_error_type_and_not_by_its_message() throws Exception {
+    void the_error_type_decides_whether_this_host_is_to_blame_for_a_failed_check() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
         HealthTrack unhealthy =
@@ -123,6 +123,7 @@ class TargetProbesTest {
         ProxyTarget unreachable = new ProxyTarget("web", endpoint(LIVE));
         ProxyTarget refusing = new ProxyTarget("web", endpoint(DEAD));
 
+        // This message suggests a fault of this host, but only the error type counts.
         reporter.result(
                 refusing,
                 new CheckResult.Failed(CheckError.CONNECTION_REFUSED, Duration.ZERO, "this host has no route"));
@@ -179,7 +180,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_target_given_by_host_name_follows_dns_and_keeps_its_addresses_if_a_lookup_fails() throws Exception {
+    void a_target_follows_dns_changes_but_keeps_its_addresses_if_a_lookup_fails() throws Exception {
         records.put("web.test", List.of("10.0.0.1", "10.0.0.2"));
         start(config(false, "{:host \"web.test\" :port 80 :weight 60 :dns-refresh-seconds 1}" + target(LIVE, 40, "")));
         assertThat(targets()).extracting(TargetStatus::weight).containsExactly(30, 30, 40);
@@ -206,7 +207,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_target_address_that_leaves_dns_and_returns_keeps_its_health_and_drain_state() throws Exception {
+    void an_address_keeps_its_health_and_drain_state_while_briefly_missing_from_dns() throws Exception {
         String drained = "127.0.0.3";
         records.put("web.test", List.of(LIVE, DEAD, drained));
         start(config(true, "{:host \"web.test\" :port " + server.getLocalPort() + "}"));
@@ -287,7 +288,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_check_latencies_of_a_removed_target_are_discarded_even_if_no_metrics_are_scraped() throws Exception {
+    void check_latencies_of_a_removed_target_are_discarded_without_a_metrics_scrape() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         Map<?, ?> latencies = assertThat(probes.latencies())
                 .extracting("targets", InstanceOfAssertFactories.MAP)
@@ -300,7 +301,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_starting_node_does_not_wait_for_the_checks_of_targets_that_are_discovered_later() throws IOException {
+    void startup_does_not_wait_for_the_checks_of_targets_discovered_later() throws IOException {
         String hanging = ":health-check {:type :http :interval-ms 300000 :timeout-ms 60000}";
         start(config(true, "{:srv \"a\" :optional true " + hanging + "}"), this::answer);
         try (ServerSocket later = new ServerSocket(0, 50, InetAddress.ofLiteral(LIVE))) {

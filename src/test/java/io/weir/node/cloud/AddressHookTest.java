@@ -24,8 +24,9 @@ class AddressHookTest {
 
     @Test
     @Timeout(120)
-    void a_move_is_reported_once_when_status_confirms_the_take(@TempDir Path directory)
+    void an_address_move_is_reported_once_and_only_after_the_hook_confirms_it(@TempDir Path directory)
             throws IOException, InterruptedException {
+        // The hook's "take" call moves the address. The next "status" call confirms the move.
         Path calls = Files.createFile(directory.resolve("calls"));
         Path script = Files.writeString(directory.resolve("hook"), "echo $1 >>%s; grep -q take %1$s".formatted(calls));
         Desired desired = ConfigFile.parse("""

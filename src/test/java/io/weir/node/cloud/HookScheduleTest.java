@@ -42,8 +42,9 @@ class HookScheduleTest {
         return call == Call.TAKE || isHere ? Optional.empty() : Optional.of("elsewhere");
     }
 
+    /** It then checks at growing intervals that the addresses are still routed to it. */
     @Test
-    void a_new_master_takes_the_addresses_at_once_and_then_checks_their_status_at_growing_intervals() {
+    void a_new_master_takes_the_addresses_at_once() {
         assertThat(runUntil(0)).containsExactly("status 0", "take 0");
         assertThat(schedule.failure()).isEmpty();
         assertThat(runUntil(35))
@@ -57,7 +58,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_new_master_quickly_takes_the_addresses_back_if_they_move_away_just_after_the_failover() {
+    void a_new_master_quickly_takes_the_addresses_back_if_it_loses_them() {
         runUntil(1);
         isHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
@@ -71,8 +72,9 @@ class HookScheduleTest {
         assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
     }
 
+    /** The failure stays reported until a "status" call confirms that the addresses have moved. */
     @Test
-    void a_failure_to_move_the_addresses_is_retried_with_backoff_and_reported_until_the_move_is_verified() {
+    void a_failed_move_of_the_addresses_is_retried_with_backoff() {
         isApiUp = false;
         assertThat(runUntil(35))
                 .filteredOn(call -> call.startsWith("take"))
@@ -86,16 +88,18 @@ class HookScheduleTest {
         assertThat(schedule.failure()).isEmpty();
     }
 
+    /** The report does not wait for the "take" hook, which runs next and moves the addresses to this node. */
     @Test
-    void a_status_call_that_hangs_is_reported_without_waiting_for_the_take_call() {
+    void a_timeout_of_the_status_hook_is_reported_as_a_failure_at_once() {
         schedule.unanswered("it did not end in time", 0);
         assertThat(schedule.failure()).contains("'status' fails (it did not end in time)");
         assertThat(runUntil(1)).containsExactly("take 0", "status 1");
         assertThat(schedule.failure()).isEmpty();
     }
 
+    /** The script is then retried with backoff. */
     @Test
-    void a_hook_script_that_succeeds_without_moving_the_addresses_is_reported_and_retried_with_backoff() {
+    void a_hook_script_that_succeeds_without_moving_the_addresses_counts_as_failed() {
         takeHasEffect = false;
         assertThat(runUntil(25))
                 .filteredOn(call -> call.startsWith("take"))

@@ -58,14 +58,14 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_that_is_both_vrrp_master_and_backup_claims_only_the_VIPs_that_are_assigned_locally() {
+    void a_node_that_is_master_of_only_some_vrrp_instances_claims_only_locally_assigned_VIPs() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(select(FIFO)).containsExactly(HELD);
     }
 
     @Test
-    void a_node_with_a_peer_owns_only_the_addresses_on_its_interfaces_if_its_vrrp_role_is_unknown() {
+    void a_node_with_an_unknown_vrrp_role_owns_only_locally_assigned_addresses() {
         assertThat(select(":cluster {:enabled true}")).containsExactly(HELD);
         isVrrpRunning = true;
         assertThat(select("")).containsExactly(HELD);

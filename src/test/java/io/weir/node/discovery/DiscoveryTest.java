@@ -281,7 +281,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_file_that_is_written_continuously_is_reported() throws IOException {
+    void a_target_file_that_never_stops_changing_is_reported_as_a_problem() throws IOException {
         replace("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 
@@ -320,8 +320,9 @@ class DiscoveryTest {
                         Optional.empty()));
     }
 
+    /** If the lookups take longer than one second, the file takes effect without waiting for them. */
     @Test
-    void a_changed_target_file_takes_effect_once_its_new_host_names_resolve_or_after_one_second() throws IOException {
+    void a_changed_target_file_takes_effect_when_its_new_host_names_are_resolved() throws IOException {
         replace("10.0.0.1:80\n");
         WatchedSource source = watchedFile();
 

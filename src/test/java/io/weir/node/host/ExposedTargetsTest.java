@@ -41,7 +41,7 @@ class ExposedTargetsTest {
     }
 
     @Test
-    void exposed_targets_are_listed_with_advice() throws IOException {
+    void the_warning_lists_the_exposed_targets_and_explains_how_to_protect_them() throws IOException {
         assertThat(warning(OPEN, "eth0", "eth1", "10.0.0.1", "10.0.0.2"))
                 .contains(
                         "hosts on eth0 reach every port of 10.0.0.1, 10.0.0.2 past the listeners, because Weir"

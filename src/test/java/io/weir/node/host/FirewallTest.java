@@ -107,7 +107,7 @@ class FirewallTest {
                 "drop   | passes | ct state vmap { new : accept }",
                 "drop   |        | ip saddr 10.0.0.0/8 accept"
             })
-    void forwarding_counts_as_allowed_only_if_the_rules_surely_accept_it(String policy, String result, String rule)
+    void weir_reports_forwarding_as_allowed_only_if_that_is_certain(String policy, String result, String rule)
             throws Exception {
         NAMESPACES.in(
                 "lb",
@@ -128,7 +128,7 @@ class FirewallTest {
                 "passes | ip6    | type filter hook forward priority 0; drop",
                 "passes | ip     | type filter hook input priority 0; drop"
             })
-    void all_nft_hooks_on_the_forwarding_path_are_evaluated(String result, String family, String chain)
+    void weir_checks_the_rules_of_every_hook_on_the_forwarding_path(String result, String family, String chain)
             throws Exception {
         NAMESPACES.in("lb", "nft 'flush ruleset; table " + family + " other { chain one { " + chain + "; }; }'");
 
@@ -142,7 +142,7 @@ class FirewallTest {
     }
 
     @Test
-    void a_dormant_table_drops_nothing() throws Exception {
+    void an_nftables_table_with_the_dormant_flag_drops_nothing() throws Exception {
         NAMESPACES.in(
                 "lb",
                 "nft 'flush ruleset; table inet filter { flags dormant; chain input { type filter hook input priority 0; policy drop; }; }'");

@@ -18,7 +18,10 @@ class HeldVipsTest {
 
     private static final String VIP = "192.0.2.80";
 
-    /** In every case, the host also has the fixed address 192.0.2.1, which is not a VIP. */
+    /**
+     * The result depends on the host's addresses, its VRRP role and its listeners. In every case, the host also has the
+     * fixed address 192.0.2.1, which is not a VIP.
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(nullValues = "-", delimiter = '|', textBlock = """
         VIP assigned, role reported                      | MASTER | true  | 192.0.2.80            | true  | 192.0.2.80 on front
@@ -33,7 +36,7 @@ class HeldVipsTest {
         listener addresses unknown                       | MASTER | false | -                     | false | those of clients
         wildcard listener on a backup                    | BACKUP | true  | any                   | true  | -
         """)
-    void the_vips_of_this_host_are_derived_from_its_addresses_vrrp_role_and_listeners(
+    void a_host_determines_which_vips_it_holds(
             String why, String role, boolean runs, String listeners, boolean isAssigned, String held) {
         Map<String, VipRole> roles = Told.of(String.valueOf(role))
                 .map(told -> Map.of("clients", VipRole.first(told, 1)))

@@ -124,7 +124,7 @@ class HostWatchTest {
     }
 
     @Test
-    void the_watch_checks_the_routes_to_the_targets_that_it_was_started_with() throws Exception {
+    void each_network_change_rechecks_the_routes_to_the_targets() throws Exception {
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip link set front mtu 1400");
             await(() -> view.asked.size() > 1);

@@ -108,7 +108,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void nat_from_IPv6_to_IPv4_prefers_an_IPv4_VIP_to_the_host_address_as_its_source_address() {
+    void nat_from_IPv6_to_IPv4_prefers_an_IPv4_VIP_as_its_source_address() {
         assertThat(Node.at(V6_VIP, FULL, "", NEAR).uses()).containsExactly(use(OWN, Origin.HOST));
         assertThat(Node.at(V6_VIP, LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.at(V6_VIP + " \"192.0.2.80\"", FULL, "", NEAR).uses()).containsExactly(use(VIP, Origin.VIP));
@@ -118,7 +118,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void source_nat_applies_to_a_target_on_this_host_only_if_the_client_has_another_address_family() {
+    void a_local_target_gets_source_nat_only_when_translating_between_IPv4_and_IPv6() {
         Endpoint local = Endpoint.of("192.0.2.251", 80);
 
         assertThat(Node.at(V6_VIP, FULL, "", local).uses()).containsExactly(use(OWN, Origin.HOST));
@@ -126,7 +126,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void nat_from_IPv6_to_IPv4_causes_a_warning_if_its_source_address_would_not_move_in_a_failover() {
+    void nat_from_IPv6_to_IPv4_warns_if_the_source_address_cannot_fail_over() {
         assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()
@@ -136,7 +136,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_unassigned_nat_source_address_is_reported_only_on_the_host_that_has_the_VIP() {
+    void an_unassigned_nat_source_address_is_an_error_only_on_the_VIPs_host() {
         assertThat(Node.of(LISTED, PAIR, NEAR, VIP).obstacles(true))
                 .singleElement()
                 .asString()
@@ -146,7 +146,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_nat_source_address_that_equals_a_target_address_is_reported() {
+    void using_a_target_address_as_a_nat_source_address_is_an_error() {
         assertThat(Node.of(FULL + ":source-addresses [\"192.0.2.21\"]", "", NEAR, VIP)
                         .obstacles(true))
                 .singleElement()
@@ -167,7 +167,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_interface_that_receives_replies_is_reported_if_the_data_path_is_not_attached_to_it() {
+    void it_is_an_error_if_replies_arrive_on_an_interface_without_the_data_path() {
         assertThat(Node.of(FULL, "", FAR).obstacles(false))
                 .singleElement()
                 .asString()
@@ -215,7 +215,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void cross_family_nat_to_a_local_target_causes_a_warning_if_this_host_lacks_the_source_address() {
+    void cross_family_nat_to_a_local_target_warns_about_an_unassigned_source_address() {
         String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";
         Endpoint local = Endpoint.of("2001:db8::251", 80);
 
@@ -229,7 +229,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_target_whose_address_is_in_a_nat_source_network_is_reported() {
+    void a_target_address_inside_a_nat_source_network_is_an_error() {
         assertThat(Node.of(FULL, BGP + ":source-networks [\"10.0.0.0/28\"]", FAR)
                         .obstacles(true))
                 .singleElement()

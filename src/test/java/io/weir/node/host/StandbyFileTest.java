@@ -25,7 +25,7 @@ class StandbyFileTest {
     }
 
     @Test
-    void leaving_standby_also_cancels_a_temporary_standby_that_would_last_until_reboot() throws IOException {
+    void leaving_standby_also_cancels_a_temporary_standby() throws IOException {
         file().setUntilReboot();
         assertThat(file().exists()).isTrue();
 

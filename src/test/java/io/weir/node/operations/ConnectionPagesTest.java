@@ -130,7 +130,10 @@ class ConnectionPagesTest {
         });
     }
 
-    /** Returns a random endpoint made of the values -1, 0 and 1. The value -1 exposes signed comparisons. */
+    /**
+     * Returns a random endpoint. Each part of its address and port is -1, 0 or 1. The value -1 has all bits set, so it
+     * sorts wrongly if the code compares signed numbers.
+     */
     private static Flow.Peer peer(RandomGenerator random, boolean v6) {
         IpAddress address = v6
                 ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))
@@ -154,7 +157,8 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void flows_that_have_timed_out_are_left_out_of_every_page_even_if_they_fill_the_buffer() {
+    void pages_of_connections_omit_flows_that_have_timed_out() {
+        // The buffer holds only 8 flows, so timed-out flows alone can fill it.
         track(IntStream.rangeClosed(1, 100));
         table.replaceAll(
                 (at, flow) -> new TrackedFlow(flow.flow(), 1, 1, at.client().port() % 25 != 0, Optional.empty()));
@@ -173,7 +177,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void requesting_every_page_of_connections_twice_needs_only_two_flow_table_scans() {
+    void requesting_a_page_again_causes_no_extra_flow_table_scan() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

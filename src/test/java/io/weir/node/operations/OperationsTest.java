@@ -113,7 +113,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_route_that_matches_clients_by_host_name_keeps_its_resolved_address_when_dns_fails() {
+    void a_source_route_keeps_the_resolved_address_of_its_host_name_when_dns_fails() {
         loadBalancer.routes("web").add(new SourceRoute(OFFICE, group("10.0.0.3"), false));
         resolverAnswers.set(false);
 
@@ -180,7 +180,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_change_that_the_kernel_refuses_causes_an_exception_but_stays_in_the_configuration() {
+    void a_change_stays_in_the_configuration_even_if_the_kernel_refuses_it() {
         memory.refuses = _ -> true;
         memory.refusal = _ -> "no";
 

@@ -62,7 +62,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_completes_when_the_last_connection_ends_and_the_weight_stays_zero_until_undrain() throws Exception {
+    void a_drain_completes_when_the_last_connection_ends_but_the_weight_stays_zero() throws Exception {
         try (Subscription<DrainNotice> notices = loadBalancer.drains().subscribe(16);
                 Subscription<WeightsNotice> shares = loadBalancer.proxies().subscribe(16)) {
             Instant before = Instant.now();
@@ -106,7 +106,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_future_completes_on_undrain_proxy_removal_or_shutdown() throws Exception {
+    void the_future_of_a_drain_completes_if_the_drain_is_cancelled_or_weir_stops() throws Exception {
         var cancelled = loadBalancer.drains().start("web", FIRST).toCompletableFuture();
         loadBalancer.drains().undrain("web", FIRST);
         assertThat(cancelled.get(20, TimeUnit.SECONDS).getFirst().state()).isEqualTo(State.CANCELLED);

@@ -171,7 +171,7 @@ class TrackedConnectionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"192.0.2.9:0,192.0.2.80:80,udp", "[2001:db8::9]:65535,[2001:db8::80]:80,tcp"})
-    void a_paging_cursor_prints_the_text_that_it_was_parsed_from(String text) {
+    void parsing_and_printing_a_paging_cursor_gives_the_original_text(String text) {
         assertThat(Cursor.parse(text)).hasToString(text);
     }
 

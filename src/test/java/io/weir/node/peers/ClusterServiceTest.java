@@ -58,8 +58,9 @@ class ClusterServiceTest {
         }
     }
 
+    /** Both the node's readiness and the sync command must wait. */
     @Test
-    void readiness_and_the_sync_command_wait_for_a_seed_that_accepts_connections_but_answers_late() {
+    void a_joining_node_waits_for_a_slow_seed_node() {
         // Until the slow node starts, the kernel accepts connections to its port, but no handshake gets an answer.
         try (Engine engine = engine();
                 ClusterService joining = node(1, "lb-1");

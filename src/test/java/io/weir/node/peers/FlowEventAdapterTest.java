@@ -123,7 +123,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void a_connection_that_is_reset_for_being_idle_is_reported_to_peers_as_deleted_with_its_idle_time() {
+    void an_idle_reset_is_replicated_as_a_deletion_with_the_idle_time() {
         Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
         adapter.seen(

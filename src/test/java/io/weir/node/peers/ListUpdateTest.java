@@ -25,7 +25,10 @@ class ListUpdateTest {
     Path directory;
 
     /**
-     * Simulates node lb-1 reloading an access list file. The active list was loaded by {@code node} at {@code time}.
+     * Reloads an access list file on node "lb-1".
+     *
+     * @param node the node that loaded the list that is currently in use
+     * @param time when that node loaded the list
      */
     private ListUpdate reload(Path file, String node, long time) {
         Prefixes active = Prefixes.of(List.of(Cidr.parse("10.0.0.0/8")), file);

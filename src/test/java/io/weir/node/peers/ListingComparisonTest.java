@@ -56,19 +56,19 @@ class ListingComparisonTest {
     }
 
     @Test
-    void no_difference_is_reported_if_the_target_list_keeps_changing_and_one_node_lags_by_10_seconds() {
+    void lagging_10_seconds_behind_a_constantly_changing_target_list_raises_no_alarm() {
         assertThat(alarms(second -> second, second -> second - 10)).isEmpty();
         assertThat(alarms(second -> second - 10, second -> second)).isEmpty();
     }
 
     @Test
-    void a_peer_that_misses_a_change_is_reported_after_20_seconds_and_until_it_catches_up() {
+    void a_missed_change_raises_an_alarm_that_ends_when_the_peer_catches_up() {
         assertThat(alarms(second -> second < 30 ? 1 : 2, second -> second < 70 ? 1 : 2))
                 .isEqualTo(IntStream.range(50, 70).boxed().toList());
     }
 
     @Test
-    void a_peer_that_never_had_the_same_target_list_is_reported_after_20_seconds() {
+    void target_lists_that_differ_from_the_start_raise_an_alarm_after_20_seconds() {
         assertThat(alarms(_ -> 1, _ -> 2)).startsWith(20).hasSize(80);
     }
 }

@@ -24,7 +24,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_node_detects_that_it_lacks_connections_which_a_peer_has_copied_from_a_dead_node() {
+    void a_node_finds_the_peer_that_still_holds_a_dead_nodes_connections() {
         ReplicationStatus.Peer inSync = new ReplicationStatus.Peer(true, true, true, 0, 0, 0, 0, 0, 0, 0, 0, 0);
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);
@@ -38,7 +38,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_peer_with_missing_replicas_counts_as_lagging_unless_the_peer_is_out_of_service() {
+    void only_peers_in_service_are_reported_as_missing_a_nodes_connections() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
         Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
 

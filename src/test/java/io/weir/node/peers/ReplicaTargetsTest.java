@@ -65,8 +65,9 @@ class ReplicaTargetsTest {
         "TCP, web,   127.0.0.1, 80, ''",
         "TCP, web,   fe80::1%eth0, 80, ''"
     })
-    void the_target_of_a_replicated_connection_is_added_to_the_bpf_maps_only_if_this_node_could_forward_to_it(
+    void a_replicated_flows_target_gets_a_map_index_only_if_the_target_is_usable(
             Protocol protocol, String proxy, String address, int port, String expected) {
+        // A target is usable if this node could forward the flow to it.
         Flow.Peer client = new Flow.Peer(Endpoint.of("198.51.100.1", 1).address(), 40_000);
         Flow.Peer vip = new Flow.Peer(Endpoint.of("192.0.2.1", 80).address(), 80);
         FlowRecord flow =
@@ -82,7 +83,7 @@ class ReplicaTargetsTest {
     }
 
     @Test
-    void a_target_whose_index_was_freed_gets_a_new_index_if_a_replicated_flow_still_uses_the_target() {
+    void a_target_that_loses_its_index_gets_a_new_one_if_replicated_flows_use_it() {
         Snapshot before = snapshot(Map.of(1, USED, 2, Endpoint.of("10.0.0.9", 80)));
 
         targets.changed(before, snapshot(Map.of(1, USED)));

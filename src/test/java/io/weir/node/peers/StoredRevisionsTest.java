@@ -122,8 +122,9 @@ class StoredRevisionsTest {
                 .hasMessageContainingAll("revision 2", "line 1 is no prefix");
     }
 
+    /** The old revision stores only the name of the list file. The file is emptied before the rollback. */
     @Test
-    void a_rollback_restores_an_access_list_even_if_the_old_config_stored_only_its_file_name() throws IOException {
+    void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
         // The name of the access list cache file depends on :pin-path. Use a unique path to get a private cache.
         Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
         store(allowing, 0);
@@ -184,8 +185,9 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void an_empty_marker_file_is_enough_to_detect_at_startup_that_the_saved_configs_are_lost() throws IOException {
+    void startup_detects_lost_revisions_even_if_the_file_named_running_is_empty() throws IOException {
         Revision running = runWithList();
+        // The file "running" shows that the node has run a revision before.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 

@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_on_a_vrrp_backup_is_reported_until_ten_seconds_after_it_stops() {
+    void a_vrrp_backups_traffic_warning_clears_ten_seconds_after_the_traffic_stops() {
         counts.connect(0, TARGET, 1, 1);
         counts.put(TARGET, 1, 100);
         assertThat(at(10)).isEmpty();
@@ -40,7 +40,8 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_backup_warns_about_forwarding_a_targets_replies_unless_the_target_runs_on_the_backup_itself() {
+    void a_vrrp_backup_warns_if_it_forwards_replies_from_a_remote_target() {
+        // Replies from a target that runs on the backup itself cause no warning.
         assertThat(outagesAfterRepliesOf(Hosts.OWN)).isEmpty();
         assertThat(outagesAfterRepliesOf("10.0.0.1")).hasSize(1);
     }
@@ -57,7 +58,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void new_connections_on_a_vrrp_backup_are_reported_until_the_node_becomes_master() {
+    void a_vrrp_backup_warns_about_new_connections_until_it_becomes_master() {
         at(10);
         counts.connect(1, TARGET, 1, 0);
         assertThat(at(11)).containsExactly(ROUTED);
@@ -87,7 +88,8 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_to_a_VIP_that_is_routed_to_the_node_is_not_reported_if_any_vrrp_instance_is_master() {
+    void traffic_to_a_routed_VIP_causes_no_warning_on_a_vrrp_master() {
+        // The node is the master of only one of its two VRRP instances, which is enough.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the alert that all recent TCP connections of a proxy have failed. */
 class FailingProxiesTest {
 
     private static final int WEB = 1;
@@ -48,7 +49,7 @@ class FailingProxiesTest {
         "nat, UNANSWERED, their route to the clients leads through Weir",
         "full-nat, REFUSED, their firewalls allow Weir's source address"
     })
-    void three_failures_without_a_success_are_reported_with_the_remedy_for_the_mode(
+    void three_failed_connections_raise_an_alert_whose_advice_depends_on_the_nat_mode(
             String mode, Failure failure, String remedy) {
         this.mode = mode;
         at(0);
@@ -66,7 +67,7 @@ class FailingProxiesTest {
 
     @ParameterizedTest
     @CsvSource({"REFUSED, 61", "UNANSWERED, 91"})
-    void the_problem_ends_when_the_failures_age_out(Failure failure, int end) {
+    void the_alert_ends_when_the_failed_connections_are_no_longer_recent(Failure failure, int end) {
         at(0);
         fail(3, failure, 1);
         assertThat(at(end - 1)).hasSize(1);
@@ -74,7 +75,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void a_success_of_the_same_proxy_ends_the_problem_and_prevents_it_for_thirty_seconds() {
+    void a_successful_connection_suppresses_the_alert_for_its_proxy_for_thirty_seconds() {
         at(0);
         fail(3, Failure.REFUSED, 1);
         counts.connect(WEB + 1, 1, 1, 0);
@@ -87,7 +88,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void handshakes_that_began_before_a_success_and_time_out_later_are_ignored() {
+    void a_handshake_timeout_is_ignored_if_a_newer_connection_has_succeeded() {
         at(0);
         counts.connect(WEB, 1, 1, 0);
         at(10);
@@ -105,7 +106,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void a_spoofed_syn_flood_is_not_reported_if_a_target_answers_some_of_it() {
+    void a_spoofed_syn_flood_raises_no_alert_if_a_target_answers_at_least_one_syn() {
         at(0);
         fail(1, Failure.INCOMPLETE, 1);
         fail(100, Failure.UNANSWERED, 2);
@@ -113,7 +114,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void a_port_range_is_reported_for_unanswered_connections_but_not_for_closed_ports() {
+    void on_a_port_range_unanswered_connections_raise_an_alert_but_refused_ones_do_not() {
         port = "\"10000-10100\"";
         at(0);
         fail(100, Failure.REFUSED, 1);
@@ -123,7 +124,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void direct_server_return_is_not_reported() {
+    void unanswered_connections_raise_no_alert_with_direct_server_return() {
         mode = "dsr";
         at(0);
         fail(100, Failure.UNANSWERED, 1);
@@ -131,7 +132,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void refused_datagrams_and_connections_that_weir_rejects_are_not_reported() {
+    void no_alert_is_raised_for_udp_failures_or_for_connections_that_weir_denies() {
         at(0);
         for (int port = 1; port <= 3; port++) {
             failures.add(Protocol.UDP, Failure.REFUSED, port, Instant.ofEpochSecond(1));
@@ -141,7 +142,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void failures_of_a_pool_without_a_usable_target_are_not_reported_even_after_it_recovers() {
+    void connections_that_fail_while_no_target_is_usable_never_raise_the_alert() {
         at(0);
         weight = new Reason.Excluded(Exclusion.DRAINED, true);
         fail(3, Failure.REFUSED, 1);
@@ -150,8 +151,9 @@ class FailingProxiesTest {
         assertThat(at(3)).isEmpty();
     }
 
+    /** The alert does not come back when the node becomes master again. */
     @Test
-    void a_backup_reports_nothing_and_ignores_its_old_failures_when_it_becomes_master() {
+    void becoming_a_vrrp_backup_clears_the_alert() {
         address = "";
         at(0);
         fail(3, Failure.REFUSED, 1);
@@ -162,9 +164,10 @@ class FailingProxiesTest {
         assertThat(at(4)).isEmpty();
     }
 
+    /** The node knows no VRRP roles here, so the lost address is its only sign of a failover. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void a_node_without_vrrp_roles_forgets_its_failures_when_the_VIP_leaves(boolean listsVip) {
+    void the_alert_is_cleared_when_the_host_loses_the_VIP(boolean listsVip) {
         address = listsVip ? address : "";
         host = Hosts.host(Hosts.VIP);
         at(0);
@@ -172,14 +175,14 @@ class FailingProxiesTest {
         assertThat(at(2)).hasSize(1);
         host = Hosts.host();
         assertThat(at(3)).isEmpty();
-        fail(3, Failure.UNANSWERED, 4); // these clients had not yet learned of the move
+        fail(3, Failure.UNANSWERED, 4); // ignored, because clients need a moment to learn that the VIP has moved
         assertThat(at(35)).isEmpty();
-        fail(3, Failure.REFUSED, 36); // the VIP may still be routed to this host
+        fail(3, Failure.REFUSED, 36); // later failures count, because the VIP may still be routed to this host
         assertThat(at(37)).hasSize(1);
     }
 
     @Test
-    void the_loss_of_another_address_does_not_end_the_problem() {
+    void the_alert_stays_when_the_host_loses_an_address_other_than_the_VIP() {
         host = Hosts.host(Hosts.VIP, "192.0.2.99");
         at(0);
         fail(3, Failure.REFUSED, 1);
@@ -187,8 +190,9 @@ class FailingProxiesTest {
         assertThat(at(2)).hasSize(1);
     }
 
+    /** The alert does not come back when the node leaves standby. */
     @Test
-    void a_node_in_standby_reports_nothing_and_ignores_its_old_failures_when_it_returns() {
+    void entering_standby_clears_the_alert() {
         at(0);
         fail(3, Failure.REFUSED, 1);
         assertThat(at(2)).hasSize(1);
@@ -198,8 +202,9 @@ class FailingProxiesTest {
         assertThat(at(4)).isEmpty();
     }
 
+    /** This node is the master of VRRP instance "a", but only a backup in instance "b". */
     @Test
-    void a_proxy_whose_VIP_is_on_the_master_of_another_vrrp_instance_is_not_reported() {
+    void a_proxy_raises_no_alert_while_another_node_holds_its_VIP() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(0);
         fail(3, Failure.REFUSED, 1);

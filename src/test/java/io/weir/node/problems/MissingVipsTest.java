@@ -69,8 +69,9 @@ class MissingVipsTest {
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }
 
+    /** The removed VIP is outside the host's subnets. Such a VIP is routed to the host, and need not be assigned. */
     @Test
-    void removing_a_routed_VIP_from_the_loopback_interface_is_not_reported() {
+    void a_VIP_is_not_reported_as_lost_when_it_is_removed_from_the_loopback_interface() {
         HostAddresses host = host(VIP);
         Set<IpAddress> all = Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED), IpAddress.parse(Hosts.OWN));
         poll(SINGLE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
@@ -86,15 +87,17 @@ class MissingVipsTest {
                 .containsExactly(VIP);
     }
 
+    /** The node is master of one VRRP instance and backup of another. A VIP that it never had is not reported. */
     @Test
-    void with_mixed_vrrp_roles_a_VIP_is_reported_as_missing_only_if_the_node_had_it_before() {
+    void a_node_that_is_both_master_and_backup_reports_only_VIPs_that_it_has_lost() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(PAIRED, roles, host(ROUTED))).isEmpty();
         assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
     }
 
+    /** This holds only if the node's VRRP role has not changed in the meantime. */
     @Test
-    void after_a_restart_weir_still_detects_a_lost_VIP_if_its_vrrp_role_is_unchanged() {
+    void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {
         poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
         start(true);
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
@@ -130,7 +133,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void without_a_vrrp_role_a_VIP_held_by_another_host_is_not_reported_as_missing() {
+    void a_node_without_a_vrrp_role_ignores_a_VIP_that_another_host_holds() {
         assertThat(poll(PAIRED, Map.of(), host())).isEmpty();
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();

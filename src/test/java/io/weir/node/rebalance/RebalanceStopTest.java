@@ -52,7 +52,7 @@ class RebalanceStopTest extends RebalanceFixture {
     }
 
     @Test
-    void no_connection_is_reset_if_the_kernel_refuses_the_lookup_table_that_steers_new_connections() {
+    void a_rebalance_resets_no_connection_if_the_kernel_refuses_its_lookup_table() {
         open(30, 30, 0);
         RunningRebalance rebalance = start();
         rig.dataplane.refuses = _ -> true;
@@ -124,9 +124,9 @@ class RebalanceStopTest extends RebalanceFixture {
         }
     }
 
+    /** The status shows the running rebalance. The rebalance ends when its caller disconnects. */
     @Test
-    void a_rebalance_shows_in_the_status_and_blocks_a_second_rebalance_until_its_caller_disconnects()
-            throws IOException {
+    void a_running_rebalance_blocks_a_second_rebalance() throws IOException {
         open(500, 500, 0);
         try (Socket _ = post("rate=1")) {
             Await.until(

@@ -34,7 +34,7 @@ class RebalanceTest extends RebalanceFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10_000})
-    void a_rebalance_gives_a_new_target_its_share_whether_clients_reconnect_at_once_or_later(int delayMs) {
+    void a_rebalance_gives_a_new_target_its_share_even_if_clients_reconnect_late(int delayMs) {
         open(500, 500, 0);
         int[] before = table();
         RebalanceView result = run(start(), delayMs);
@@ -59,7 +59,7 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void if_clients_never_reconnect_a_rebalance_resets_only_the_planned_connections_and_times_out() {
+    void a_rebalance_times_out_without_extra_resets_if_clients_never_reconnect() {
         open(150, 150, 0);
         int[] before = table();
         RebalanceView result = run(start(), Integer.MAX_VALUE);
@@ -86,7 +86,8 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void a_rebalance_resets_the_most_idle_connections_first_and_does_not_catch_up_in_a_burst_after_a_delay() {
+    void a_rebalance_resets_the_most_idle_connections_first_at_a_limited_rate() {
+        // The rate is 10 resets per second. Even after a long pause, one step resets only 10 connections.
         open(90, 0, 0);
         RunningRebalance rebalance = rig.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();
@@ -96,7 +97,8 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void a_rebalance_treats_each_route_separately_and_moves_only_tcp_connections_without_session_persistence() {
+    void a_rebalance_plans_each_route_separately() {
+        // The plan leaves out UDP flows, and routes with session persistence.
         configure(THREE + """
                  :source-routes [{:source "10.9.0.0/16" :targets ["10.0.0.1:8080" "10.0.0.2:8080"]}
                                  {:source "10.9.9.0/24" :targets ["10.0.0.1:8080" "10.0.0.2:8080"] :session-persistence true}]
@@ -138,7 +140,7 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void rebalancing_one_proxy_does_not_change_the_lookup_table_of_another_with_the_same_targets() {
+    void rebalancing_one_proxy_does_not_affect_a_second_proxy_with_the_same_targets() {
         String other = "{:name \"other\" :listen {:interfaces [\"eth0\"] :address \"192.0.2.80\" :port 81} ";
         configure(THREE + "} " + other + THREE);
         open(30, 30, 0);

@@ -37,7 +37,7 @@ class ReloadForecastTest {
     }
 
     @Test
-    void a_reload_is_predicted_to_be_refused_only_for_settings_that_need_a_restart() {
+    void the_reload_forecast_lists_only_the_changed_settings_that_need_a_restart() {
         Desired started = config(80, ":max-connections 1000");
 
         assertThat(refusals(started, started, config(81, ":max-connections 2000 :udp-timeout-sec 5")))
@@ -46,7 +46,7 @@ class ReloadForecastTest {
 
     @Test
     @Tag("kernel") // needs root, to write to /run/weir
-    void a_file_that_the_node_does_not_run_is_compared_only_if_it_is_meant_as_a_replacement() throws IOException {
+    void the_reload_forecast_ignores_a_file_unless_it_is_the_nodes_file_or_its_replacement() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
         Desired started = ConfigFile.parse(text, "");

@@ -31,8 +31,9 @@ class ReloadRequestsTest {
         assertThat(begun).isEmpty();
     }
 
+    /** A request that arrives after {@code close()} is ignored. */
     @Test
-    void close_waits_for_the_running_reload_and_later_requests_are_ignored() throws Exception {
+    void close_waits_for_the_running_reload() throws Exception {
         ReloadRequests requests = new ReloadRequests(this::reload).start();
         requests.request("SIGHUP");
         assertThat(begun.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");

@@ -154,7 +154,10 @@ class StateStoreTest {
                 List.of(new Proxy("web", listen, group, List.of(), List.of(), false, Optional.empty())), settings);
     }
 
-    /** Returns a configuration with ten targets on ports 1 to 10. {@code first} overrides the first few ports. */
+    /**
+     * Returns a configuration with ten targets, by default on the ports 1 to 10. The first targets get the ports in
+     * {@code first} instead. For example, {@code ten(settings, 80)} uses the ports 80, 2, 3, ..., 10.
+     */
     private static Desired ten(Settings settings, int... first) {
         return desired(
                 settings,
@@ -233,7 +236,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void drained_targets_stay_drained_after_a_restart_unless_weir_was_detached_and_now_uses_another_config_file(
+    void a_restart_keeps_drains_except_after_a_detach_and_a_switch_of_config_file(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 

@@ -64,7 +64,7 @@ class VipWatchTest {
     }
 
     @Test
-    void the_instances_of_a_stopped_keepalived_are_forgotten_when_it_starts_with_other_instances() throws Exception {
+    void old_vrrp_instances_are_forgotten_when_keepalived_restarts_without_them() throws Exception {
         try (VipWatch watch = watch();
                 FileChannel keepalived = keepalived()) {
             send(keepalived, "INSTANCE \"VI_1\" MASTER 100", "INSTANCE \"VI_2\" BACKUP 100");
@@ -115,7 +115,7 @@ class VipWatchTest {
     }
 
     @Test
-    void a_restart_restores_the_saved_vrrp_roles_and_then_applies_pending_keepalived_messages() throws Exception {
+    void a_restart_applies_pending_keepalived_messages_to_the_saved_vrrp_roles() throws Exception {
         try (FileChannel keepalived = keepalived()) {
             try (VipWatch watch = watch()) {
                 send(keepalived, "INSTANCE \"clients\" BACKUP 100", "INSTANCE \"backends\" BACKUP 100");
@@ -151,7 +151,7 @@ class VipWatchTest {
     }
 
     @Test
-    void a_regular_file_at_the_FIFO_path_is_left_alone_until_it_is_removed() throws Exception {
+    void a_regular_file_at_the_FIFO_path_is_not_overwritten() throws Exception {
         Files.createDirectories(fifo.getParent());
         Files.writeString(fifo, "mine");
         try (VipWatch watch = watch()) {

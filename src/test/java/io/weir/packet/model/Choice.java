@@ -90,7 +90,7 @@ final class Choice {
     enum How {
         /** A new connection reuses a client port. It goes to the previous target if that target accepts connections. */
         NEW,
-        /** A new connection reuses a client port. It keeps that port's last target only if the hash picks it again. */
+        /** A new connection reuses a client port. It goes to the previous target only if the hash selects it again. */
         AFRESH,
         /** A datagram arrives for an existing UDP flow. */
         DATAGRAMS

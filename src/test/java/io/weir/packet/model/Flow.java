@@ -83,9 +83,9 @@ final class Flow {
     record Standing(State state, int flags) {
 
         /**
-         * Returns the state after one side has sent a FIN or RST.
+         * Returns the state and flags after the client or the target has sent a packet with FIN or RST.
          *
-         * @param taken whether the packet acknowledges the client's FIN
+         * @param taken true if that packet comes from the target and acknowledges the client's FIN
          */
         Standing closed(boolean byTarget, int tcpFlags, boolean taken) {
             boolean reset = (tcpFlags & RST) != 0;

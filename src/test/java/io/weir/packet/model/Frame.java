@@ -54,7 +54,10 @@ final class Frame {
         System.arraycopy(value, 0, bytes, at, value.length);
     }
 
-    /** Adjusts a checksum after other bytes were replaced (RFC 1624, equation 3). */
+    /**
+     * Updates the checksum at offset {@code at}, after the bytes {@code before} were replaced with {@code after} (RFC
+     * 1624, equation 3).
+     */
     void adjust(int at, byte[] before, byte[] after) {
         put16(at, adjusted(u16(at), before, after));
     }

@@ -85,9 +85,9 @@ final class Histories {
     }
 
     /**
-     * Returns a random flow age in milliseconds, but never exactly one second. One second is a threshold: a target's
-     * RST before that age counts as a failure. The kernel's clock keeps running during the test and the model's does
-     * not, so the two could disagree at the threshold.
+     * Returns a random flow age in milliseconds, but never exactly one second. A target's RST counts as a failure if
+     * the flow is younger than one second. At exactly that age, the kernel and the model could disagree, because only
+     * the kernel's clock keeps running during the test.
      */
     private int age() {
         int seconds = random.nextInt(20);

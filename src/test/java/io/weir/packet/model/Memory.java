@@ -23,8 +23,8 @@ import java.util.TreeMap;
 final class Memory {
 
     /**
-     * The limit on established UDP flows from one client address and port, which can send to many VIP ports. Further
-     * flows stay in the half-open state, in which the flow table may evict them.
+     * The maximum number of established UDP flows from one client address and port. One client port can open many flows
+     * by sending to many VIP ports. Flows beyond the limit stay half-open, so the flow table may evict them.
      */
     private static final int UDP_FLOWS_OF_PORT = 16;
 

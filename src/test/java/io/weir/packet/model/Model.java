@@ -46,8 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a peer's report about a flow. Ignores the report and returns false if the reported flow is ambiguous,
-     * meaning that replies from its target would also match an existing replica.
+     * Applies a peer's report about a flow. Ignores the report and returns false if the target's replies would match
+     * both the reported flow and an existing replica.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
@@ -232,8 +232,9 @@ final class Model {
     }
 
     /**
-     * Whether a SYN that matches an existing flow reuses that flow's target. If not, the caller chooses a new target.
-     * An existing flow that is still open stays in the table until the new handshake completes.
+     * Handles a SYN that matches an existing flow. Returns true if the SYN goes to that flow's target, and false if the
+     * caller must choose a new target. If the old flow is still open, it stays in the table until the new handshake
+     * completes.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);

@@ -17,8 +17,8 @@ final class Peers {
     }
 
     /**
-     * Whether a peer's flow has the same client address, client port and target as a stored replica for another VIP. A
-     * reply from the target would then match both flows.
+     * Whether a reply from the target would match both this flow and a stored replica of another flow. That happens if
+     * the two flows have different VIPs, but the same client address, client port and target.
      */
     boolean isAmbiguous(FlowRecord flow) {
         Flow told = flow(flow);
@@ -56,8 +56,9 @@ final class Peers {
     /**
      * Stores a replica of a peer's flow, and returns whether it was stored.
      *
-     * <p>This node may have its own flow with the same key. If the targets differ, the newer flow wins. If they are the
-     * same, this node keeps its flow if it saw a packet more recently than the peer or within the last two seconds.
+     * <p>This node may have its own flow with the same key. If the two flows have different targets, the newer flow
+     * wins. Otherwise the replica wins only if the local flow has been idle for at least two seconds, and for at least
+     * as long as the peer's flow.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);

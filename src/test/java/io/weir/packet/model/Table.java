@@ -14,9 +14,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The flow table of the reference model, which predicts what the BPF programs do. If {@code small} is set, this class
- * also models hash buckets and eviction. It then assumes a table of minimal size whose flows all have the same address
- * family.
+ * The flow table of the reference model. The model predicts what the BPF programs do.
+ *
+ * <p>Normally this table has unlimited room. If {@code small} is set, it models the smallest real table, including hash
+ * buckets and eviction. All flows must then have the same address family.
  */
 final class Table {
 

@@ -66,8 +66,9 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            // The target sent data where a SYN-ACK or RST was expected, so the data belongs to another connection. In
-            // the real data path, an empty ACK has the same effect. No test sends one, so the model omits that case.
+            // The target sent data instead of a SYN-ACK or RST, so the data belongs to another connection. The real
+            // data path draws the same conclusion from an empty ACK. The model omits that case, because no test sends
+            // such an ACK.
             half.another = true;
             return null;
         }
@@ -105,7 +106,10 @@ final class Unconfirmed {
         return new Found(shadowed, false, confirm(packet, shadowed, false));
     }
 
-    /** Whether a client's packet belongs to a half-open flow that has reused the ports of an older connection. */
+    /**
+     * Whether a client's packet belongs to a new, half-open flow rather than to an older connection with the same
+     * ports.
+     */
     boolean isBegunAnew(Reading packet) {
         Flow half = memory.table.ofClient(packet.key(), Flow.HALF_OPEN, memory.now);
         if (half == null || isPickedUp(half)) {
@@ -274,10 +278,10 @@ final class Unconfirmed {
     }
 
     /**
-     * Marks a flow's handshake as complete, and returns whether that succeeded. It fails if the flow table is full.
+     * Marks a flow's handshake as complete, and returns whether that succeeded. It fails if the flow table is full, or
+     * if another flow already matches the target's replies.
      *
-     * <p>It also fails if another flow already matches the target's replies. In that case, a target's packet makes this
-     * method return false, and a client's packet makes it throw a {@link Refusal}.
+     * @throws Refusal if the packet is from the client, and another flow already matches the target's replies
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

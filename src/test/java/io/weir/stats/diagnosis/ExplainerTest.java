@@ -152,7 +152,7 @@ class ExplainerTest {
             192.0.2.80  | :source-addresses ["192.0.2.80"]                                | is the same on all nodes
             192.0.2.251 | :source-networks ["10.9.0.0/28"]                                | end when routers send them to another node
             """)
-    void with_BGP_explain_predicts_from_the_source_NAT_address_whether_a_connection_survives_a_failover(
+    void with_BGP_the_failover_prediction_depends_on_the_source_NAT_address(
             String source, String settings, String text) {
         assertThat(new Node(FULL_NAT, BGP + CLUSTER + settings).explain("failover", TCP, CLIENT, Choice.HASH, source))
                 .singleElement()
@@ -161,7 +161,7 @@ class ExplainerTest {
     }
 
     @Test
-    void the_explain_command_omits_the_failover_note_unless_a_BGP_cluster_replicates_the_full_nat_flow() {
+    void the_failover_note_appears_only_for_replicated_full_nat_flows_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
@@ -206,7 +206,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_names_a_running_rebalance_as_the_reason_for_a_targets_weight() {
+    void during_a_rebalance_each_weight_is_shown_with_its_reason() {
         assertThat(new Node("", "", Map.of(Endpoint.of("10.0.0.1", 80), "rebalancing")).explain("group", TCP))
                 .containsExactly(
                         "10.0.0.1:80 has the weight 100: rebalancing", "10.0.0.2:80 has the weight 100: as configured");

@@ -15,7 +15,10 @@ class FrameTest {
         assertThat(fragmentAt(1448)).isEqualTo("2001:db8::9 > 2001:db8::80 fragment");
     }
 
-    /** Describes a fragment with 24 bytes of a UDP datagram. More fragments follow it. */
+    /**
+     * Builds an IPv6 fragment with 24 bytes of a UDP datagram, and returns the text that {@link Frame} prints for it.
+     * The fragment has the "more fragments" flag set.
+     */
     private static String fragmentAt(int offset) {
         ByteBuffer frame = ByteBuffer.allocate(14 + 40 + 8 + 24).position(12);
         frame.putChar((char) 0x86dd);
