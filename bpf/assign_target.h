@@ -53,8 +53,9 @@ __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Finds a replacement for a selected target that is on the client's own host. Tries the targets in the next Maglev
- * slots first, and then those in the group's member list. The order is fixed, so all nodes find the same replacement.
+ * Finds another target if the selected one runs on the client's own host, and so cannot serve the client. The search
+ * tries the next Maglev slots first, and then the group's member list. The order is fixed, so all nodes find the same
+ * target.
  */
 __noinline int select_other_than_client(struct scratch *scratch)
 {

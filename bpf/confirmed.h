@@ -44,8 +44,10 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 }
 
 /*
- * Updates flow->seen, at most once a second, for a packet without SYN, FIN or RST. Also clears FLOW_RESET: if traffic
- * continues a second after an RST, either the RST was forged or a new connection has begun.
+ * Handles a packet without SYN, FIN or RST. Updates flow->seen, at most once a second.
+ *
+ * Also clears FLOW_RESET if the packet arrives at least a second after an RST. Such a packet shows that the flow is in
+ * use: either the RST was forged, or a new connection has begun.
  */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
@@ -111,8 +113,8 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 }
 
 /*
- * Whether a client that reconnects from the same port after an RST needs a newly selected target. Reusing the old
- * target would bypass round robin, connection limits or retries.
+ * Whether to select a new target when a client reconnects from the same port after an RST. This is needed if the
+ * listener uses features such as round robin, connection limits or retries. Reusing the old target would bypass them.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -155,8 +157,8 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * Weir's own SYN proxy may have made this SYN, while another CPU was completing the flow's handshake. Such a
-	 * SYN is a retransmission, so do not treat it as a new connection.
+	 * A SYN from Weir's own SYN proxy is not a new connection. The SYN proxy has retransmitted it while another CPU
+	 * was completing the flow's handshake.
 	 */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
@@ -175,10 +177,11 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * Whether a client's packet belongs to a newer connection from the same port. Also updates the old, confirmed flow:
+ * A client with a confirmed flow may open a new connection from the same port. Returns whether the client's packet
+ * belongs to that new connection. May also change the old, confirmed flow:
  *
- * - If the packet completes the newer connection's handshake, the old flow ends.
- * - If the newer connection's half-open flow is gone, FLOW_REOPENING is cleared in the old flow.
+ * - Ends the old flow if the packet completes the new handshake.
+ * - Clears the old flow's FLOW_REOPENING flag if the new connection no longer has a half-open flow.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -214,12 +217,12 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether to deliver a packet to the backend server on this host, and ignore its direct server return flow. For
+ * Whether a packet must go to the backend server on this host, even though it matches a direct server return flow. For
  * example, node A is also a backend server, and the VIP moves from A to node B. B now balances the packets and sends
- * some of them to A. A must not balance them again by its own, stale flow.
+ * some of them to A. A still has its old flow for these packets, but must not balance them a second time.
  *
- * A SYN ends the stale flow. Other packets leave flow->seen unchanged, so the flow becomes idle on A. B can then take
- * the flow over.
+ * A SYN ends the old flow. Other packets leave flow->seen unchanged, so the flow becomes idle on A. B can then take the
+ * flow over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -290,11 +293,11 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 }
 
 /*
- * Handles a target's SYN-ACK on a confirmed flow. There are three cases:
+ * Handles a target's SYN-ACK that matches a confirmed flow. There are three cases:
  *
- * - The client has connected to the target's own address and not to the VIP (flow/direct.h). The flow ends.
- * - The flow is closing, and the target has accepted a new connection. The flow is reused for it if possible.
- * - The flow is established. It is not changed, because the SYN-ACK may be a retransmission.
+ * - The SYN-ACK belongs to a connection that bypasses the VIP (flow/direct.h). Weir ends the flow.
+ * - The flow is closing, and the SYN-ACK accepts a new connection. Weir reuses the flow if possible.
+ * - The flow is established. Weir leaves it unchanged, because the SYN-ACK may be a retransmission.
  */
 static __always_inline enum step track_syn_ack(hook_context *context, struct scratch *scratch, const struct flow *flow)
 {

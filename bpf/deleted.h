@@ -33,8 +33,8 @@
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a target's packet may belong to a newer connection, although its addresses and ports match a deleted flow. If so, Weir ignores
- * the deleted flow, and does not answer the packet with an RST.
+ * A target's packet has the addresses and ports of a deleted flow. Returns whether the packet may belong to a newer
+ * connection instead. If so, Weir ignores the deleted flow, and does not answer with an RST.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -42,8 +42,9 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * At TC egress, the packet may come from a target on this host. That target may be replying on a new connection that reached it
-	 * through another node. Besides, this hook cannot send an RST back.
+	 * Ignore the deleted flow at TC egress, except for an RST on a flow without source NAT. There are two reasons:
+	 * - The packet may come from a target on this host, and belong to a new connection through another node.
+	 * - This hook cannot send an RST back.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

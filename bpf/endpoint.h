@@ -25,9 +25,11 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether a packet at egress is a local server's reply on a full-NAT flow. Such a reply is not translated at egress.
- * The node that owns the source NAT address translates the reply on arrival. That node is a peer, or this host itself
- * (reached over loopback). The caller must have filled in scratch->rewrite.
+ * Whether a packet at egress is a local server's reply on a full-NAT flow. The caller must have filled in
+ * scratch->rewrite.
+ *
+ * Such a reply is not translated at egress. It travels on to the NAT source address, and is translated when it arrives
+ * there. That address belongs to a peer or to this host. In the second case, the reply travels over loopback.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -52,8 +54,8 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether the flow's listener is configured for full NAT. The flow's own mode does not always show this, because such a
- * listener uses plain NAT for a target on the same host; see translates_source().
+ * Whether the flow's listener is configured for full NAT. Testing the flow's mode is not enough: a full-NAT listener
+ * creates plain NAT flows for a target on the same host; see translates_source().
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
@@ -88,8 +90,8 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
  * Whether a client's packet must be delivered to the server on this host without load balancing. This concerns direct
  * server return, where every server has the VIP as a local address. There are two cases:
  *
- * 1. The packet has already been balanced, by Weir on another server of this VIP. Its source MAC shows this. A server's
- *    kernel never forwards a packet for the VIP, so a packet with a server's MAC must come from Weir.
+ * 1. The packet's source MAC belongs to another server of this VIP. That server's kernel never forwards a packet for
+ *    the VIP. So Weir on that server has sent the packet, and has already balanced it.
  * 2. The client runs on this host and uses the VIP as its source address. No other server could answer this client: a
  *    reply to the VIP would never leave that server's host.
  */

@@ -17,8 +17,10 @@
 
 /*
  * How many times per second the record of a :per-datagram flow is renewed. Weir keeps one record for each pair of
- * client socket and target, to translate the replies. When a record is due for renewal, the next datagram takes the
- * slow path. The slow path then also ends any flow that the client still has from before :per-datagram was enabled.
+ * client socket and target, to translate the replies.
+ *
+ * The slow path does the renewal, when the next datagram arrives. The client may still have an ordinary flow from
+ * before :per-datagram was enabled. The slow path then ends that flow too.
  */
 #define RENEWALS_A_SECOND 4
 

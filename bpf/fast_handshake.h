@@ -3,7 +3,8 @@
  * The XDP fast path for the SYN-ACK and the ACK of a TCP handshake. fast_path.h has already found the packet's flow.
  * The record's id is in scratch->entry.id, and its first 8 bytes are in scratch->word.
  *
- * The slow path is needed in the cases that fast_syn.h lists. With :hairpin, however, only the SYN needs it.
+ * fast_syn.h lists the cases in which a SYN needs the slow path. The SYN-ACK and the ACK need the slow path in the same
+ * cases, except for :hairpin.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -24,7 +25,8 @@ struct unlocked_read {
  * Copies a flow record into scratch->entry, after fast_path.h has looked it up. Returns false if the record's first 8
  * bytes have changed since that lookup, or if the fast path cannot handle the flow's handshake.
  *
- * The copy does not include a lookup key. For an IPv4 flow, read the client and the VIP from entry->flow.
+ * The copy cannot be used as a key for another lookup. For an IPv4 flow, entry->addresses is only partly filled in, so
+ * read the client and the VIP from entry->flow.
  */
 static __always_inline bool read_handshake(struct unlocked_read *read, struct scratch *scratch,
 					   const struct settings *settings)
@@ -37,7 +39,7 @@ static __always_inline bool read_handshake(struct unlocked_read *read, struct sc
 		return false;
 	read->word = scratch->word;
 	read->inserts = READ_ONCE(bucket->inserts);
-	(void)READ_ONCE(bucket->lru_stamp[0]); /* prefetch the lock */
+	(void)READ_ONCE(bucket->lru_stamp[0]); /* prefetches bucket->lock, which is in the same cache line */
 	bucket = load_after(read->inserts, bucket);
 	word = flow_word(&bucket->flows[way_of(entry->id)]);
 	entry_load(entry, load_after(word, bucket), way_of(entry->id));
@@ -73,8 +75,8 @@ static __always_inline bool write_if_unchanged(const struct unlocked_read *read,
 }
 
 /*
- * Whether a client's packet belongs to the flow in "entry". Since fast_path.h found the record, another CPU may have
- * reused it for a new connection from the same client port.
+ * Whether a client's packet belongs to the flow in "entry". After fast_path.h found the record, another CPU may have
+ * reused the record for a new connection from the same client port.
  */
 static __always_inline bool is_request_of(const struct flow_entry *entry, const struct packet *packet)
 {
@@ -137,8 +139,8 @@ __noinline int forward_syn_ack(hook_context *context, struct scratch *scratch)
 		return SLOW_PATH;
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	/*
-	 * If the client has other records, the reply may belong to one of them, so use the slow path. Full NAT needs no
-	 * such check, because the reply's destination port identifies the flow.
+	 * If other flows have the same client address and port, the reply may belong to one of them, so use the slow
+	 * path. Full NAT needs no such check, because the reply's destination port identifies the flow.
 	 */
 	if (!mode_translates_source(&entry->flow) && !is_sole_record(&read, entry->id))
 		return SLOW_PATH;
@@ -180,7 +182,7 @@ __noinline int forward_ack(hook_context *context, struct scratch *scratch)
 	struct packet packet;
 	__u32 handshake_us;
 
-	/* Read the record first, so that parsing overlaps the cache misses. */
+	/* Read the record first. The CPU can then parse the packet while it waits for the record's cache lines. */
 	if (!scratch || !settings || !read_handshake(&read, scratch, settings) ||
 	    !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
 		return SLOW_PATH;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Finds a packet's flow for the XDP fast path. Each "frame" is a result of parse_plain_family(). */
+/*
+ * Finds a packet's flow for the XDP fast path. In these functions, the parameter "frame" points to the Ethernet frame.
+ * It must come from parse_plain_family(), which checks the frame's bounds.
+ */
 #ifndef WEIR_FAST_LOOKUP_H
 #define WEIR_FAST_LOOKUP_H
 
@@ -55,7 +58,7 @@ static __always_inline bool find_by_client(struct found_flow *found, struct pack
 		return false;
 	reread(packet, frame);
 	if (direction == DIRECTION_REPLY && unlikely(packet->tcp_flags & TCP_SYN))
-		bucket_prefetch(bucket, hashed.home.way, packet->family); /* for forward_syn_ack() */
+		bucket_prefetch(bucket, hashed.home.way, packet->family); /* forward_syn_ack() will use the bucket */
 	mode_plain_key(&wanted, packet->family, &packet->key, direction, settings);
 	key.client = wanted.flow.client | (__u64)wanted.flow.client_port << 32;
 	key.end = short_key_end(&wanted.flow, direction);
@@ -94,7 +97,7 @@ static __always_inline bool find_by_port(struct found_flow *found, struct packet
 	flow = &bucket->flows[found->way];
 	reread(packet, frame);
 	if (unlikely(packet->tcp_flags & TCP_SYN))
-		bucket_prefetch(bucket, id, packet->family); /* for forward_syn_ack() */
+		bucket_prefetch(bucket, id, packet->family); /* forward_syn_ack() will use the bucket */
 	found->word = flow_word(flow);
 	found->flow = flow = load_after(found->word, flow);
 	key = port_key_of_reply(packet->family, &packet->key);

@@ -283,7 +283,10 @@ static __always_inline int fast_path(hook_context *context, struct packet *packe
 	reread(packet, frame);
 	if (may_be_partial && unlikely(has_partial_checksum(packet, frame)))
 		return exit_with(XDP_PASS);
-	/* Apply the tests of may_be_request() and may_be_for_source(), but read the address filter only once. */
+	/*
+	 * may_be_request() and may_be_for_source() would each call cannot_be_vip(). The code below does the work of
+	 * both with only one call.
+	 */
 	may_be_ours = !cannot_be_vip(settings, packet->key.destination);
 	if (may_be_ours && to_listener_port(&packet->key))
 		return forward_request(context, packet, frame, skip, settings);

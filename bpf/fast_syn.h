@@ -110,8 +110,9 @@ __noinline int forward_syn(hook_context *context, struct scratch *scratch)
 	entry = &scratch->entry;
 	mode_plain_key(entry, packet.family, &packet.key, DIRECTION_FORWARD, settings);
 	/*
-	 * Prefetch the flow's bucket, so that the memory read runs during the listener lookup. If full NAT is in use,
-	 * the prefetch depends on the listener, so it is done further down.
+	 * Prefetch the flow's bucket now, so that the memory read overlaps with the listener lookup. A nonzero
+	 * port_sets means that full NAT is in use. The prefetch then depends on the listener's mode, so it must wait
+	 * until the listener is known.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

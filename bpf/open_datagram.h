@@ -21,8 +21,8 @@
  * Whether a stored flow record translates packets in the same way as a newly built record ("fresh"). The two can differ
  * after a reload, or after a change of the host's address.
  *
- * This compares the source NAT addresses instead of flow.source. That field only refers to an address, and it can refer
- * to the same address in two ways; see is_own_vip().
+ * This function compares the actual source NAT addresses, not the field flow.source. Two different values of that field
+ * can stand for the same address; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -64,7 +64,11 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	if (id >= 0) /* the old record has the same client and state as the new one, and so the same flow_word() */
+	/*
+	 * remove_duplicate() needs the flow_word() of the old record. The new record has the same client and state, so
+	 * its flow_word() is the same.
+	 */
+	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
 	if (record_insert_first(entry))
 		return STEP_TRANSLATE;

@@ -276,8 +276,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Ends the retries of a flow whose target has refused the SYN with an RST. The target's next RST then reaches the
- * client. Call this function when there is no other target to try.
+ * Call this function when there is no other target to try. If the current target has refused the SYN with an RST, this
+ * function ends the flow's retries. Weir then stops hiding the target's RSTs, so the client gets the next one.
  */
 static __always_inline void end_retries(struct flow_entry *entry)
 {

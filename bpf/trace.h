@@ -207,8 +207,8 @@ static __always_inline bool trace_is_active(void)
 }
 
 /*
- * If the packet may match the trace filter, starts its trace by copying it. This overwrites the scratch memory, so call
- * it before the packet is processed.
+ * Starts a trace with a copy of the packet, if the packet may match the trace filter. This function overwrites the
+ * scratch memory, so it must be called before the packet is processed.
  */
 __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum trace_hook hook)
 {

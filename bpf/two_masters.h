@@ -22,7 +22,7 @@
 #include "packet/interface.h"
 #include "packet/parse.h"
 
-#define ANNOUNCEMENT_SECONDS 60 /* for how long another host's announcement counts */
+#define ANNOUNCEMENT_SECONDS 60 /* another host's announcement of an address is ignored after this time */
 
 #define ARP_REQUEST bpf_htons(1)
 #define NEIGHBOUR_SOLICITATION 135

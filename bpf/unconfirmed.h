@@ -62,8 +62,8 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * During an upgrade, some flows are not yet copied from the old flow table. Returns whether this packet, which matches
- * no flow, may be a target's reply on one of those flows. The packet must then not reach the kernel, which has no
+ * During an upgrade, a target's reply may match no flow, because its flow has not been copied from the old flow table
+ * yet. Returns whether this packet may be such a reply. If so, the packet must not reach the kernel. The kernel has no
  * socket for it and would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
@@ -283,8 +283,9 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * Drop a SYN-ACK if the flow has already delivered its PROXY header. A flow sends that header only once. The
-	 * SYN-ACK would let the client open a second connection through this flow, without a PROXY header.
+	 * Drop a SYN-ACK if the flow has already delivered its PROXY header. Otherwise the client could complete a
+	 * second handshake through this flow. A flow sends the header only once, so the second connection would have no
+	 * PROXY header.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

@@ -118,9 +118,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 /*
  * Whether to report a failed handshake when this half-open flow times out.
  *
- * A flow with the flag ANSWERED_UNPROVEN is not reported. The flag means that a reply arrived on an unexpected
- * interface, so the target may have answered. With direct server return the flag is ignored, because it is set on every
- * new flow.
+ * A reply that arrives on an unexpected interface sets the flag ANSWERED_UNPROVEN. The target may then have answered,
+ * so no failure is reported. With direct server return, every new flow has this flag, so the flag is ignored.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -148,7 +147,7 @@ __noinline bool load_if_failed(__u32 id)
 	return true;
 }
 
-/* Frees a half-open flow that has timed out. An incomplete handshake is counted against its target. */
+/* Frees a half-open flow that has timed out. If its handshake has failed, counts the failure for the flow's target. */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
 	const __u32 proxy = flow_proxy(flow), target = flow->target; /* read before the record is freed */

@@ -173,8 +173,8 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 		if (binding->flags & SERVICE_SNI)
 			return BIND_ANSWER_SYN;
 		/*
-		 * The listener has no SNI routes, but a configuration change may have just removed them. Delete any
-		 * half-open flow that SNI routing created for this client address and port before the change.
+		 * The listener has no SNI routes now, but it may have had some until a recent configuration change. SNI
+		 * routing may then have left a half-open flow for this client address and port. Delete that flow.
 		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return BIND_BALANCE;

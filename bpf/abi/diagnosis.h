@@ -131,9 +131,10 @@ struct tracing {
 	struct trace trace;
 	__u32 is_active;
 	/*
-	 * A snapshot of the per-reason counters in the map "verdicts" (low 32 bits), taken before the packet is
-	 * handled. The counter that differs afterwards identifies the packet's enum reason. "| 1" makes the array's
-	 * length odd, so that the struct needs no padding.
+	 * A copy of the counters in the map "verdicts" (low 32 bits), taken before the packet is handled. There is one
+	 * counter for each enum reason. Afterwards, the counter that has changed gives the packet's reason.
+	 *
+	 * "| 1" makes the array's length odd, so that the struct needs no padding.
 	 */
 	__u32 verdicts[REASON_COUNT | 1];
 };
@@ -159,7 +160,7 @@ struct question {
 	struct sni_key name;
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
-	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
+	__u16 reason;	   /* an enum reason. For a refused connection it says why; otherwise it says how the packet is sent */
 	/*
 	 * True if the connection in "ends" has already ended. The target in "ends" is then the one that a new
 	 * connection from the same client port would get.

@@ -186,7 +186,8 @@ struct flow {
 		 * during that time, to store the sequence number of the client's first byte.
 		 */
 		__u64 recent_totals;
-		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
+		/* In FLOW_SYN_SENT, the time of the client's SYN in microseconds, or 0 if it was not measured. */
+		__u32 syn_time;
 		/*
 		 * In FLOW_SYN_RECEIVED, the microseconds from the SYN to the SYN-ACK, or 0 if they were not measured.
 		 */

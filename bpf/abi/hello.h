@@ -55,7 +55,7 @@ struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
 	__u32 interface; /* the veth interface through which the timer packet loops; 0: none */
 	__u32 ticked;	 /* when the waiting connections were last scanned for timeouts, in jiffies */
-	__u32 cursor;	 /* where that scan continues: a bucket (struct hello_set) of the connection table */
+	__u32 cursor;	 /* the next bucket (struct hello_set) of the connection table to scan for timeouts */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct hello_state, 32);
@@ -184,7 +184,7 @@ struct target_options {
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
 	__u32 mss_lowered; /* when "mss" was last lowered; clients that connected earlier were offered a larger MSS */
 	__u32 declines_sack;
-	__u32 sack_seen;   /* when a target last refused SACK; declines_sack is valid for one day from then */
+	__u32 sack_seen;   /* when a target last refused SACK; declines_sack expires one day after this time */
 };
 WEIR_ASSERT_SIZE(struct target_options, 20);
 

@@ -164,10 +164,11 @@ struct {
 } target_limits SEC(".maps");
 
 /*
- * Timestamps, in jiffies, for handling two VRRP masters; see two_masters.h. Writer: data path.
+ * Timestamps, in jiffies, for the case that two VRRP masters have the same address; see two_masters.h. Writer: data
+ * path. There are two kinds of entries:
  *
- * - A key without a MAC: when another host last announced one of this host's addresses, by ARP or neighbour discovery.
- * - A key with a neighbour's MAC: when that neighbour first asked for the address after the announcement.
+ * - The key has no MAC. The value is when another host last announced the address, by ARP or neighbour discovery.
+ * - The key has a neighbour's MAC. The value is when that neighbour first asked for the address after the announcement.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

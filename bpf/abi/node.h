@@ -41,9 +41,8 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * 0, or the ID of a proxy that used to listen on the interface. The data path uses only the keys in which this
-	 * field is 0. The keys with proxy IDs are for user space: after a restart, they tell it which proxies used the
-	 * interface.
+	 * This struct is a map key. The data path looks up only keys in which "proxy" is 0. User space also stores a
+	 * key with the ID of each proxy that used to listen on the interface, and reads those keys after a restart.
 	 */
 	__u32 proxy;
 };
@@ -66,10 +65,12 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * A key of the map "announcements", which is used while two VRRP masters have the same address (see two_masters.h).
+ * A key of the map "announcements". The map is used while two VRRP masters have the same address (see two_masters.h).
+ * It has two kinds of entries:
  *
- * - If "mac" is zero: the other master has announced the address on this interface.
- * - Otherwise: the neighbour with this MAC tried to resolve the address, and this host dropped the request.
+ * - An entry with a zero "mac" records that the other master has announced "address" on "interface".
+ * - Any other entry records that the neighbour with this MAC asked for "address", and that this host dropped the
+ *   request.
  */
 struct announcement_key {
 	struct own_address address;

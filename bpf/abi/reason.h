@@ -86,8 +86,8 @@
 	/* The group has targets, but none in the client's address family. */ \
 	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \
 	/* \
-	 * The client uses one source port for connections to several VIPs. These connections need different \
-	 * targets, or their replies would look the same. No unused target is left for this connection. \
+	 * The client connects from one source port to several VIPs. Each of these connections needs its own target, \
+	 * because replies from the same target could not be told apart. All targets are already taken. \
 	 */ \
 	X(REPLY_TAKEN, 28, DROPPED, BAD, "A client uses one port for two listeners, and no other target is free. It is served once the first connection ends.") \
 	/* \
@@ -103,9 +103,15 @@
 	X(TARGET_LIMITED, 32, DROPPED, WARN, "New connections to a target exceed :rate-limits.") \
 	/* No target can answer: the only target is the client itself, or the client has a loopback address. */ \
 	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
-	/* An operator, :on-unhealthy or :on-idle has ended the packet's connection; both ends get an RST. */ \
+	/* \
+	 * The packet's connection was ended by an operator, or by the option :on-unhealthy or :on-idle. Both ends get \
+	 * an RST. \
+	 */ \
 	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
-	/* A packet from the network has a loopback address, or hides its IP header behind too many VLAN 0 tags. */ \
+	/* \
+	 * A packet from the network has a loopback address. This reason also counts packets with so many priority \
+	 * tags (VLAN 0) that Weir cannot check their addresses. \
+	 */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
 	/* A client bypassed the VIP and addressed a target directly, which Weir's firewall forbids. */ \
 	X(PROTECTED, 36, DROPPED, WARN, "Hosts tried to reach targets directly, bypassing the listeners.") \
@@ -146,8 +152,8 @@
 	/* A full NAT or DSR packet has no route, or has a route that only the kernel's stack can use. */ \
 	X(UNROUTABLE, 54, DROPPED, BAD, "In full NAT or direct server return, the data path has no usable route to the target or client.") \
 	/* \
-	 * A full NAT or DSR packet exceeds the path MTU. Weir also uses this reason when it drops an ICMP error that \
-	 * would report an MTU below 1280 to a full NAT target; see mode_may_report_mtu(). \
+	 * A full NAT or DSR packet exceeds the path MTU. This reason also counts ICMP errors that Weir drops because \
+	 * they would tell a full NAT target to use an MTU below 1280; see mode_may_report_mtu(). \
 	 */ \
 	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT or direct server return that exceed the path MTU. The senders got an ICMP error.") \
 	/* The TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error. */ \
@@ -168,7 +174,10 @@
 	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
 	/* An :allow or :deny list refuses the client. */ \
 	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \
-	/* All targets that this client may use are at :max-connections. Session persistence may allow only one. */ \
+	/* \
+	 * Every target that this client may use is at :max-connections. With session persistence, the client may be \
+	 * tied to a single target. \
+	 */ \
 	X(TARGET_FULL, 62, DROPPED, WARN, "New connections found no target below its :max-connections: raise it, or add a target.") \
 	/* A target refused a SYN. The connection can be retried on another target. */ \
 	X(SYN_REFUSED, 63, DROPPED, WARN, "Targets refused new connections, which then went to others: see which target is down.") \

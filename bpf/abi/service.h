@@ -119,8 +119,8 @@ WEIR_ASSERT_SIZE(struct group, 8);
 struct answer {
 	__u64 full_at; /* when the token bucket that limits ICMP errors will be full again, see select/limit.h */
 	/*
-	 * The IP packet, at most 1,280 bytes. The verifier does not know that limit. It knows only that a length is
-	 * below ANSWER_LENGTHS, so the array must be larger.
+	 * The IP packet. An RST or ICMP error has at most 1,280 bytes, but the verifier does not know that. For the
+	 * verifier, the packet can have ANSWER_LENGTHS bytes plus headers, so the array must hold that much.
 	 */
 	__u8 packet[ANSWER_LENGTHS + 120];
 };

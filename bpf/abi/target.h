@@ -130,8 +130,9 @@ struct connection_counts {
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	/*
-	 * The traffic and handshake counters for this pair of proxy and target. They are used only from a target's
-	 * third proxy on. The first two proxies are counted in struct target_counters, which is faster.
+	 * The traffic and handshake counters for this pair of proxy and target. They are needed only if more than two
+	 * proxies use the target. The target's first two proxies are counted in struct target_counters instead, which
+	 * is faster.
 	 */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;

@@ -10,7 +10,7 @@ static __always_inline bool is_full(const struct expiry *expiry, const struct se
 	return expiry && expiry->flows >= settings->max_flows;
 }
 
-/* Whether a flow could have been confirmed with a forged client address. UDP and DSR cannot verify the address. */
+/* Whether a confirmed flow's client address may be forged. Weir cannot verify the address of a UDP or DSR client. */
 static __always_inline bool is_forgeable(const struct flow *flow)
 {
 	return flow->protocol == IPPROTO_UDP || flow->mode & MODE_DSR;

@@ -59,8 +59,10 @@ static __always_inline void lru_rescale(struct flow_bucket *bucket)
 }
 
 /*
- * Returns the position of the bucket's least recently used record, or -1 if nothing can be evicted. An IPv6 flow needs
- * two adjacent positions. With needs_pair, the result is therefore the start of the least recently used pair.
+ * Returns the position of the bucket's least recently used record, or -1 if nothing can be evicted.
+ *
+ * Set needs_pair for an IPv6 flow, which needs two adjacent positions. The result is then the first position of the
+ * least recently used pair.
  */
 static __always_inline int lru_victim(const struct flow_bucket *bucket, bool needs_pair)
 {

@@ -5,8 +5,8 @@
  * packets during that second. The client retransmits them, and by then the replica has normally arrived.
  *
  * A node that has never had a peer sends the RST at once. This matters when the node takes the VIP over from another
- * product, whose connections are all unknown. Because of TCP's retransmission backoff, a wait of one second would delay
- * the RST for those clients by more than three seconds.
+ * product, whose connections are all unknown. After a wait, the RST could only be sent in reply to a retransmission.
+ * Clients retransmit at growing intervals, so waiting one second would delay their RST by more than three seconds.
  *
  * If the replica never arrives, only the end that sends a packet gets an RST. So a client that is just waiting for the
  * target's data is not reset, and hangs until its own timeout.
@@ -20,12 +20,13 @@
 #include "flow/table.h"
 #include "packet/hash.h"
 
-#define MARKS_PER_CONNECTION 4 /* the slots of "failure_marks" that a connection may use */
+#define MARKS_PER_CONNECTION 4 /* how many map slots are tried for a connection's timestamp */
 
 /*
- * Returns a timestamp entry that says when this unknown connection was first seen, and creates the entry if necessary.
- * The entries borrow space in the map "failure_marks", where the hash selects four possible slots. Returns NULL if
- * other connections have taken all four slots within the last second.
+ * Returns the entry that records when this unknown connection was first seen. Creates the entry if there is none.
+ *
+ * The entries are stored in the map "failure_marks", which is shared with other code. The connection's hash selects
+ * four possible slots. Returns NULL if other connections have taken all four slots within the last second.
  */
 static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
 {

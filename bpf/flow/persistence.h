@@ -70,12 +70,12 @@ __noinline int persistence_note(__u32 id)
 		/*
 		 * In two cases, keep the stored entry and only extend its lifetime.
 		 *
-		 * 1. The entry already has this flow's server address. (But a newer flow to another port replaces the
-		 * entry.)
+		 * 1. The entry already names this flow's server. If only the server's port differs, this case applies
+		 *    unless the flow is newer than the entry.
 		 *
-		 * 2. An operator cleared the entry after this flow began; a cleared entry has family 0. The cleared
-		 * entry must last as long as the flow. Otherwise the next scan would bind the client to the old server
-		 * again.
+		 * 2. An operator cleared the entry after this flow began. (A cleared entry has family 0.) The cleared
+		 *    entry must last as long as the flow. Otherwise the next scan would bind the client to the old
+		 *    server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

@@ -323,9 +323,11 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 /*
  * Returns the flow states in which record_insert() must look for a duplicate of this flow.
  *
- * For TCP, these are only the half-open states, because a SYN may open a second flow beside a confirmed one. For UDP,
- * the confirmed states are included, because another CPU may have created and confirmed the same flow since this CPU's
- * first lookup. A duplicate record could get a different target or source port.
+ * For TCP, only a half-open flow is a duplicate. A SYN may open a new flow while a confirmed flow with the same
+ * addresses and ports still exists.
+ *
+ * For UDP, a confirmed flow is a duplicate too. Another CPU may have created and confirmed the flow since this CPU's
+ * first lookup. A second record could get a different target or source port.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {

@@ -63,8 +63,9 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * Session persistence raises the timeout from 0.5 s to 1.5 s. The retry then happens on the client's third SYN,
-	 * which can arrive up to 3 s after the first. So raise the timeout only if a half-open flow lives that long.
+	 * With session persistence, the timeout is 1.5 s instead of 0.5 s. The retry then has to wait for the client's
+	 * third SYN, which can arrive up to 3 s after the first. The half-open flow must still exist at that time. So
+	 * use the longer timeout only if syn_timeout is over 3 s.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);

@@ -58,7 +58,7 @@
 enum flow_event {
 	ON_FLAGS, /* sets flags on the flow, but keeps its state */
 	ON_REOPENING_ENDED, /* the client's attempt to reconnect from the same port is over; clears FLOW_REOPENING */
-	ON_FIRST_PACKET, /* the first packet of a flow that was taken over from a peer; clears FLOW_PROMOTED */
+	ON_FIRST_PACKET, /* after a takeover from a peer, this node sees its first packet of the flow; clears FLOW_PROMOTED */
 	ON_SYN_ACK,
 	ON_UDP_REPLY,
 	ON_EARLY_FIN,
@@ -285,8 +285,8 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 }
 
 /*
- * Whether an operator deleted this TCP flow while the client or the target could still send. The record of a deleted
- * flow stays in the table. Otherwise the connection's next packet would create a new flow in mid-stream.
+ * Whether an operator deleted this TCP flow before its connection had closed. The record of a deleted flow stays in the
+ * table. Without that record, the connection's next packet would create a new flow in mid-stream.
  */
 static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {

@@ -143,8 +143,8 @@ static __always_inline __u8 record_family(const struct flow *flow)
 }
 
 /*
- * Copies the translated source address of a flow with source NAT. vip is the flow's VIP, and words is the VIP's length
- * in 32-bit words.
+ * Copies a flow's NAT source address to "address". If the flow uses its VIP as the source, the address is copied from
+ * "vip". "words" is the length of the address in 32-bit words.
  */
 static __always_inline void source_address(__be32 *address, const struct flow *flow, const __be32 *vip, int words)
 {

@@ -84,7 +84,7 @@ static __always_inline void totals_clear(__u32 id, struct flow *flow)
 	bpf_map_delete_elem(&totals, &id);
 }
 
-/* Counts the current packet for its target and proxy, and for its flow if the flow is confirmed. */
+/* Adds the current packet to the counters of its target and proxy. A confirmed flow's own counters are updated too. */
 static __always_inline void count_packet(const struct scratch *scratch, const struct settings *settings)
 {
 	struct target_counters *counters = counters_of(scratch->rewrite.target);

@@ -21,9 +21,9 @@ enum step {
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
 	/*
-	 * The flow uses the PROXY protocol, and the target may have closed its socket. With SYN cookies, the target
-	 * could then take the client's packet for a new connection, which would lack a PROXY header. So Weir sends an
-	 * empty SYN-ACK instead of the packet, to test whether the socket still exists; see mode/proxy_guard.h.
+	 * The flow uses the PROXY protocol, and the target may have closed its socket. With SYN cookies, the client's
+	 * packet could then open a new connection at the target, without a PROXY header. So Weir sends an empty SYN-ACK
+	 * instead of the packet, to test whether the socket still exists; see mode/proxy_guard.h.
 	 */
 	STEP_GUARD_PROBE,
 	STEP_CONFIRM,

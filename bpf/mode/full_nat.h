@@ -151,8 +151,9 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * The check below needs the VIP only if the VIP is the flow's NAT source address. A reply is then addressed to the VIP, so the
-	 * reply's destination can serve as the VIP.
+	 * Store the reply's destination address as the VIP. That is correct if the flow uses its VIP as the NAT source
+	 * address, because replies are then addressed to the VIP. For any other flow, the check below does not use the
+	 * VIP.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;

@@ -218,9 +218,11 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Whether a client's packet is unsafe to forward, because it could open a new connection without a PROXY header. The
- * caller then sends a probe instead, to test whether the target still has its socket; see mode/proxy_guard.h. The flow
- * is in scratch->entry, and is either half open or a replica of a peer's flow.
+ * Like mode_confirmed_needs_probe(), but for the unconfirmed flow in scratch->entry. That flow is either half open or a
+ * replica of a peer's flow.
+ *
+ * Returns true if the client's packet could open a new connection without a PROXY header. The caller must then send a
+ * probe instead of the packet. The probe tests whether the target still has its socket; see mode/proxy_guard.h.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {

@@ -15,10 +15,12 @@
  *
  * The defense: Weir blocks a client's packets, except RSTs, whenever the target's socket may be gone. That is the case:
  *
- * - After an RST. Blocking ends if the target still sends packets a second or more after the RST.
- * - After the client's FIN and then the target's FIN, because the target skips TIME-WAIT. Packets without data pass.
- * - From a minute after the target's FIN (the FIN-WAIT-2 timeout) until the cookie expires. FINs without data pass.
- * - Briefly after this node takes a flow over from a peer, because the peer may not have reported a close.
+ * - After an RST. If the target still sends packets a second or more after the RST, Weir stops blocking.
+ * - After both ends have sent a FIN, with the client first. The target then closes its socket without TIME-WAIT. Weir
+ *   blocks only packets with data.
+ * - About a minute after the target's FIN, when the target's FIN-WAIT-2 state times out. Weir blocks packets until the
+ *   cookie expires, but lets FINs without data pass.
+ * - For a moment after this node takes a flow over from a peer. The peer may not have reported that the flow closed.
  *
  * In place of each blocked packet, Weir sends the target a "guard probe": an empty SYN-ACK (proxy/segment.h). If the
  * target still has the socket, it answers with an ACK, and the connection continues. Otherwise it answers with an RST,
@@ -104,9 +106,10 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Updates GUARD_FIN_TRUSTED when the client sends a FIN. The flag means that the data path will recognize the target's
- * ACK of this FIN. That normally requires the FIN's sequence number. Call this function before the FIN is applied to
- * the flow.
+ * Updates GUARD_FIN_TRUSTED when the client sends a FIN. The flag is set if the data path will be able to recognize the
+ * target's ACK of this FIN. To recognize that ACK, the data path normally has to know the FIN's sequence number.
+ *
+ * Call this function before the FIN is applied to the flow.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -115,8 +118,8 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * This is the client's first FIN. If the target has already sent its own FIN, the data path can
-		 * recognize the target's ACK without knowing this sequence number.
+		 * This is the client's first FIN. The data path can recognize the target's ACK of it in two cases: the
+		 * FIN's sequence number is known, or the target has already sent its own FIN.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -159,9 +162,9 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent, by making flow.answered nonzero. may_be_closed() also reads this field, as the time
-	 * of the target's FIN (GUARD_FIN_AGE). That time is unknown here. So store 1, which stands for the earliest
-	 * possible time and is the safest guess.
+	 * Any nonzero value in flow.answered marks the probe as sent. But the field has a second use: may_be_closed()
+	 * reads the time of the target's FIN from it (GUARD_FIN_AGE). That time is unknown here, so store the safest
+	 * guess. The value 1 means the earliest possible time.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

@@ -234,11 +234,11 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a source port by ending the flow that holds it, unless the cost (enum port_cost) would be higher than "most".
+ * Frees a source port by ending the flow that holds it. "most" is the highest acceptable cost (enum port_cost).
  *
  * "id" is the flow that needs the port, or NO_FLOW for a new connection. A flow with an id comes from a peer or from
- * before an upgrade, so it cannot switch to another port. It may therefore ignore the cost limit, unless the port's
- * current holder is an established flow.
+ * before an upgrade, so it cannot switch to another port. Such a flow may therefore evict a holder that is not
+ * established, whatever the cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)

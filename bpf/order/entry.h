@@ -73,18 +73,20 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether the FINs and RSTs in a peer's report apply to this node's flow. They could belong to an earlier connection
- * from the same client port. So the report is ignored if its connection is older than the flow by more than a margin.
- * The margin is normally 0.5 s, and allows for delays in replication.
+ * Whether the FINs and RSTs in a peer's report apply to this node's flow. The report could be about an earlier
+ * connection from the same client port. To detect that, this function compares the two ages. It rejects the report if
+ * the reported connection is older than the flow by more than a margin. The margin allows for replication delays, and
+ * is normally 0.5 s.
  *
- * The margin is MAX_REPORT_DELAY_SECONDS for two kinds of flow. Ignoring a valid report could leave these flows open,
- * because keepalive probes may not detect their close. Accepting a wrong report is the smaller risk.
+ * Two kinds of flow get a larger margin, MAX_REPORT_DELAY_SECONDS. Keepalive probes may fail to detect that such a flow
+ * has closed, so rejecting a valid report could leave it open. Accepting a wrong report is the smaller risk.
  *
- * 1. A direct server return flow that was taken over from a peer. Weir can probe only its client. A wrong report does
- *    no harm, because such a flow still forwards packets after it is closed.
- * 2. A flow with a random NAT source port or sequence offset. In full NAT with BGP, the target's answer to a probe goes
- *    to the peer, so this node misses it. A wrong report is unlikely, because an earlier connection would need to have
- *    had the same random value.
+ * 1. A direct server return flow that this node took over from a peer.
+ *    - Probes are unreliable, because Weir can probe only the client.
+ *    - A wrong report is harmless, because the flow still forwards packets after it is closed.
+ * 2. A flow with a random NAT source port or sequence offset.
+ *    - Probes are unreliable in full NAT with BGP, because the target's answer goes to the peer.
+ *    - A wrong report is unlikely, because both connections would need the same random value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -24,9 +24,9 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether the local flow and the flow in a peer's report may have started at the same time. A report can arrive late,
- * which makes its flow appear too young. So the result is false only if the local flow's age exceeds the reported age
- * by more than MAX_REPORT_DELAY_SECONDS.
+ * Whether the local flow and a flow that a peer has reported may have started at the same time. The peer's report may
+ * have been delayed by up to MAX_REPORT_DELAY_SECONDS, so the reported age may be too low by that much. Returns false
+ * only if the local flow is older than the reported age plus that delay.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)

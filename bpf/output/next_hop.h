@@ -137,9 +137,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 /*
  * Whether the rewrite changes a packet's source to an address of this host.
  *
- * The own_addresses map is checked first. That map is not updated while the daemon is stopped, so a route lookup
- * follows. The lookup gives the same result for a local address and for an address without a route, so both count as
- * local.
+ * The own_addresses map is checked first. It may lack an address, because it is not updated while the daemon is
+ * stopped. So any other address is checked with a route lookup. That lookup cannot tell a local address from an address
+ * without a route, so both count as local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * An obstacle is an enum reason that says why a packet cannot be redirected straight to its next hop. The obstacle
- * determines how TC sends the packet instead.
+ * An obstacle is the reason why a packet cannot be redirected straight to its next hop. Its type is "enum reason". The
+ * obstacle determines how TC sends the packet instead.
  */
 #ifndef WEIR_OUTPUT_OBSTACLE_H
 #define WEIR_OUTPUT_OBSTACLE_H

@@ -53,8 +53,8 @@ __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 }
 
 /*
- * Computes the TCP or UDP checksum of an unfragmented packet, if the sender has left that to the NIC. With "if_absent",
- * also does so for a datagram that has no checksum. Returns false if the packet must be dropped.
+ * Computes the TCP or UDP checksum of an unfragmented packet, if the sender has left that to the NIC. If "if_absent" is
+ * true, a UDP datagram without a checksum gets one too. Returns false if the packet must be dropped.
  */
 __noinline bool complete_checksum(hook_context *context, struct packet *packet, bool if_absent)
 {

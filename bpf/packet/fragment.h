@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. The ports
- * are stored even for datagrams that are not load balanced. So if a fragment finds no stored ports, the first fragment
- * must be late or have taken another path.
+ * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments.
+ *
+ * The ports are stored for every datagram, even if it is not load balanced. Missing ports therefore mean that this host
+ * has not seen the first fragment: that fragment is late, or has taken another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H

@@ -175,15 +175,15 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * Offset 0 means that this is a first segment with a valid cookie. It normally opens a new connection. But if
-	 * an SNI-routed flow already exists, the segment could belong to that flow. In that case, open a new connection
-	 * only if the client has sent a new SYN (FLOW_REOPENING).
+	 * "offset" is the segment's position in the client's stream, derived from the SYN cookie. 0 means a first
+	 * segment with a valid cookie, which normally opens a new connection. But the segment could also belong to an
+	 * existing SNI-routed flow. If such a flow exists, require a new SYN from the client (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that a new SYN has arrived for this flow. But an offset above HELLO_ROOM shows that this
-	 * segment lacks the new cookie. So the client still uses the old connection, and the flag is cleared. A closing
+	 * FLOW_REOPENING means that this flow got a new SYN. The new connection's segments would have offsets up to
+	 * HELLO_ROOM. A larger offset shows that the client still uses the old connection, so clear the flag. A closing
 	 * flow keeps the flag, because the segment may just have been delayed.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
@@ -264,8 +264,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the timer packet, unless it is already looping (see tick.h). It is a copy of this packet, and the
-	 * timers build their segments from it. That works only if this packet has no IP options.
+	 * Start the SNI timers, unless they are running. They are driven by a looping copy of this packet (see tick.h).
+	 * They also build their segments from that copy, so the packet must have no IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

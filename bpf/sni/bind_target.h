@@ -172,9 +172,10 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 }
 
 /*
- * Records the MSS and SACK support in a target's SYN-ACK. This host answers a client's SYN before it knows the target,
- * so it offers the options that targets supported earlier (see offer.h). Returns true if the current client may have
- * been offered a larger MSS than its target accepts.
+ * Records the MSS and SACK support from a target's SYN-ACK, for use in later handshakes with clients. This host answers
+ * a client's SYN before it knows the target, so it must rely on these records; see offer.h.
+ *
+ * Returns true if the current client may have been offered a larger MSS than its target accepts.
  */
 __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 {
@@ -185,9 +186,9 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * This host may have lowered the MSS that it offers since this client's handshake. The client then still uses
-	 * the old, larger MSS. The time of the handshake is not stored, so assume the earliest possible time. The sum
-	 * of the timeouts below is the maximum age of the handshake.
+	 * Was the offered MSS lowered after this client's handshake? If so, the client still uses the old, larger MSS.
+	 * The time of the handshake is not stored, but its age is at most the sum of the timeouts below. So assume that
+	 * the client is affected if the MSS was lowered within that time.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

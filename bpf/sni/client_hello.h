@@ -58,10 +58,10 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes.
+ * Prepares the parser to skip some bytes ("skip") and then read a field of the given length ("bytes").
  *
- * If the ClientHello is too short for the field, returns HELLO_UNREADABLE. But a ClientHello may validly end where an
- * extension could begin. In that case, returns HELLO_NO_NAME.
+ * The ClientHello may end before that field. If it ends exactly where an extension could begin, it is valid but has no
+ * server name, and the result is HELLO_NO_NAME. If it ends anywhere else, the result is HELLO_UNREADABLE.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {

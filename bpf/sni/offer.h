@@ -40,10 +40,11 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Lowers the MSS that later clients are offered, if a target's SYN-ACK has a smaller one. Returns true if "mss" is a
- * real limit of the target, that is, below both the Ethernet default and the client's MSS.
+ * Learns from "mss", the MSS in a target's SYN-ACK. Later clients are offered at most this MSS.
  *
- * Some targets merely echo the client's MSS. If such a value were recorded, one client could lower the MSS for all.
+ * The value counts only if it is below both the Ethernet default and the client's MSS. The function returns whether it
+ * counted. Some targets merely echo the client's MSS. If an echoed value counted, one client could lower the MSS for
+ * all clients.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)

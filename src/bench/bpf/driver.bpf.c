@@ -76,13 +76,13 @@ int drive(struct xdp_md *context)
 		return XDP_ABORTED;
 	/*
 	 * The kernel runs this program many times on the same buffer, so the buffer still holds the previous run's
-	 * output. Prepare the buffer for the next run:
+	 * output. Prepare the buffer in three steps:
 	 *
-	 * - Restore the start of the packet, which translation between IPv4 and IPv6 moves. Do this in every run, so
-	 *   that the empty baseline program has the same overhead.
-	 * - With SOURCES_RECORD, save the NAT source address and port of the previous output. The previous run could
-	 *   not save them, because its tail call to the measured program does not return.
-	 * - Write the next packet. With SOURCES_REPLY, address it to a saved address and port.
+	 * - Restore the packet's start offset, because translation between IPv4 and IPv6 moves it. Every run does this,
+	 *   so that the empty baseline program has the same overhead.
+	 * - In the mode SOURCES_RECORD, save the NAT source address and port from the previous run's output. That run
+	 *   could not save them itself, because it ended in a tail call to the measured program.
+	 * - Write the next packet. In the mode SOURCES_REPLY, its destination is one of the saved addresses and ports.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

@@ -134,8 +134,9 @@ static void measure(int connections, double seconds)
 	handshakes = bytes = 0;
 	run(connections, began + seconds);
 	/*
-	 * Let the pending handshakes finish, so that they are counted: their CPU time is already in the measurement.
-	 * Wait only briefly, because the wait adds to the measured time and a stalled handshake would lower the rate.
+	 * The measurement already includes the CPU time of the pending handshakes, so let them finish and count them.
+	 * Wait only briefly, because the wait is part of the measured time. A long wait for a stalled handshake would
+	 * lower the measured rate.
 	 */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,

@@ -17,8 +17,8 @@ static void listen_on(const char *port, int poll)
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
 	/*
-	 * Pass is_server = false. That is how the event loop distinguishes this listening socket from accepted
-	 * connections.
+	 * The last argument, is_server, is true only for accepted connections. The event loop uses it to tell them from
+	 * listening sockets.
 	 */
 	talk_new(listener, poll, NULL, false);
 }

@@ -15,7 +15,10 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /** The data path answered or absorbed the packet itself, while it waits for the SNI to select a target. */
+        /**
+         * The data path answered or absorbed the packet itself, because it cannot select a target until it has the SNI
+         * name.
+         */
         TAKEN;
 
         /** Returns the verdict's name as shown in metrics and {@code weir status}. */

@@ -70,8 +70,9 @@ class LauncherPackageTest {
                 """)).startsWith("native is not for a");
     }
 
+    /** Packaging copies the jars while it builds the JVM's class data sharing (CDS) archive. */
     @Test
-    void an_interrupted_build_of_the_class_archive_removes_its_copy_of_the_jars() throws Exception {
+    void interrupted_packaging_removes_its_temporary_copy_of_the_jars() throws Exception {
         assertThat(bash("""
                 ROOT=$PWD TARGET=$PWD EMULATED=
                 mkdir -p "$JARS_OF_PACKAGE"

@@ -40,7 +40,7 @@ class LauncherTest {
 
     /** If any name on the command line selects a method, Maven skips all nested test classes. */
     @Test
-    void the_launcher_refuses_a_method_filter_if_another_selected_class_has_nested_tests() throws Exception {
+    void a_class_with_nested_tests_cannot_be_run_together_with_a_single_test_method() throws Exception {
         Ended ended = run(List.of("./weir", "test", "SharedNodeTest", "CliTest#any"));
         assertThat(ended.status()).as(ended.output()).isEqualTo(2);
         assertThat(ended.output()).startsWith("weir: test: run 'SharedNodeTest' by itself");

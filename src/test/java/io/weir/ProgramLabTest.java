@@ -86,7 +86,7 @@ class ProgramLabTest {
 
     @Test
     @Order(2)
-    void capabilities_bpf_net_admin_and_perfmon_are_enough_to_run_and_to_resize_the_tables() throws Exception {
+    void weir_can_run_and_resize_its_tables_with_only_cap_bpf_cap_net_admin_and_cap_perfmon() throws Exception {
         Path config =
                 Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies [{:name "web"

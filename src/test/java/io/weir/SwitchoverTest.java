@@ -108,7 +108,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_warns_about_risks_when_importing_a_configuration_but_not_when_joining_a_cluster() throws IOException {
+    void setup_warns_about_a_risky_source_address_on_import_but_not_on_joining_a_cluster() throws IOException {
         services = with(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])

@@ -54,7 +54,7 @@ final class Contenders implements AutoCloseable {
         prototype.age();
     }
 
-    /** Returns Weir's flow table for an address family, together with the baseline program's table to compare with. */
+    /** Returns a benchmark that compares Weir's flow table for this address family with the baseline's table. */
     FlowTable table(Addresses net) {
         return new FlowTable((net.v4() ? v4 : v6)::map, Optional.of(prototype.entries()));
     }

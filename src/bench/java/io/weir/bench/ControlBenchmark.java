@@ -55,7 +55,7 @@ interface ControlBenchmark {
      */
     OptionalDouble limit(String row, int size);
 
-    /** Returns the performance goals for one result row, other than the comparison with an earlier release. */
+    /** Returns the additional performance goals for one result row. They apply besides {@link #limit}. */
     default List<Goal> goals(Row row, int size) {
         return List.of();
     }

@@ -140,9 +140,9 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
-            // The driver overwrites the client's address and port in every frame, at the offsets that the Frame
-            // specifies. This reply must stay unchanged, to keep the port that NAT chose. So specify the offsets 6 and
-            // 10. They lie in the source MAC address, which nothing reads.
+            // This reply must keep the port that NAT chose. But the driver writes a client address and port into every
+            // frame, at two offsets that the Frame specifies. The offsets 6 and 10 make these writes harmless: they
+            // land in the source MAC address, which nothing reads.
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }

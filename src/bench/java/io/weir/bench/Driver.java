@@ -166,8 +166,8 @@ final class Driver implements AutoCloseable {
 
     /**
      * Whether a program returned the expected XDP action. XDP_TX is accepted in place of XDP_REDIRECT, because the
-     * benchmark injects some replies on the client-side interface. The program sends such a reply back out of the same
-     * interface, for which it returns XDP_TX.
+     * benchmark injects some replies on the client-side interface. Such a reply leaves through the interface on which
+     * it arrived, so the program returns XDP_TX.
      */
     private static boolean isAsWanted(int action, int wanted) {
         return action == wanted || (wanted == XDP_REDIRECT && action == XDP_TX);

@@ -20,7 +20,7 @@ final class FailoverRows {
     private final Map<Scene, Map<String, Result>> results = new LinkedHashMap<>();
 
     /**
-     * A failover scenario and its performance goals. A goal is NaN if there is none.
+     * A failover scenario and its performance goals. A limit of NaN means that there is no such goal.
      *
      * @param stall the limit for the 99th percentile of connection stalls, in milliseconds
      * @param refused the limit for the time during which new connections fail, in milliseconds

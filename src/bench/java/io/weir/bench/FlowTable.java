@@ -32,7 +32,7 @@ final class FlowTable implements AutoCloseable {
      * <li>PAIR is the baseline, a hash map with two entries per flow.
      * </ul>
      *
-     * <p>The arguments are the names of two BPF programs. Both build keys, but only the second looks them up.
+     * <p>Each constant names two BPF programs. The first only builds keys. The second builds keys and looks them up.
      */
     enum Kind {
         RECORD("make_keys", "look_up"),

@@ -127,9 +127,8 @@ final class Forwarding implements Part {
         }
 
         /**
-         * Compares Weir with nftables masquerading. Masquerading gives all flows the same source address, so each flow
-         * to one target port needs its own source port. One target port therefore allows too few flows for this
-         * benchmark. So the rules spread the flows over four target ports.
+         * Compares Weir with nftables masquerading. The nftables rules spread the flows over four target ports. With
+         * only one target port, masquerading would run out of source ports, because all flows share one source address.
          */
         void masquerade() throws Exception {
             router.in(Router.BALANCER, """

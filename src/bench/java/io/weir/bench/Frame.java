@@ -68,7 +68,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         return placed(frame, net, toOther, header);
     }
 
-    /** Returns a copy of this TCP segment without its payload. The payload is only zero padding. */
+    /** Returns a copy of this TCP segment without the zero padding that makes up its payload. */
     Frame withoutPayload(Addresses net) {
         int header = ETHERNET + (net.v4() ? 20 : 40);
         ByteBuffer frame = ByteBuffer.wrap(Arrays.copyOf(bytes, header + TCP_BYTES));

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Compares a TCP handshake in full NAT, with and without a PROXY header, to one in NAT. */
+/** Compares the cost of a TCP handshake in three setups: NAT, full NAT, and full NAT with a PROXY header. */
 final class Handshakes implements Part {
 
     private static final String NAT = "nat";

@@ -28,7 +28,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** The benchmark takes {@code LOOKS * Effort.loadSeconds()} memory samples, one per second. */
+    /** Memory is sampled once a second. The sampling lasts this many times {@code Effort.loadSeconds()}. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";

@@ -18,7 +18,8 @@ final class PerDatagram implements Part {
 
     /**
      * The number of packets per burst. The workloads being compared alternate in many short bursts, so that noise
-     * affects them equally. The number is small because all bursts add their flows to the same flow table.
+     * affects them equally. The number is small because all bursts add their flows to one flow table, which has limited
+     * room.
      */
     private static final int PACKETS = 2_000;
 

@@ -52,8 +52,8 @@ record Samples(double... values) {
     }
 
     /**
-     * Applies {@code operation} to each pair of samples from the same round of two series. Both samples of a pair were
-     * exposed to the same background load, so much of the noise cancels out.
+     * Combines this series with another one, round by round. {@code operation} gets the two samples of one round. Both
+     * samples were taken under the same background load, so much of the noise cancels out.
      */
     Samples with(Samples other, DoubleBinaryOperator operation) {
         double[] result = new double[Math.min(values.length, other.values.length)];

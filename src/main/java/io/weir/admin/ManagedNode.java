@@ -122,7 +122,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** Whether a reboot will end standby. This happens if a forced standby could not be saved to disk. */
+        /** Whether standby will end at the next reboot. That happens only if a forced standby was not saved to disk. */
         boolean endsWithReboot();
 
         /**

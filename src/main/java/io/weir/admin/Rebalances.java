@@ -26,8 +26,8 @@ public interface Rebalances {
     }
 
     /**
-     * @param group {@code default}, or the route's source or server name. Routes with the same targets and weights are
-     *     rebalanced together, and their names are separated by commas
+     * @param group the name of the target group: {@code default}, or a route's source or server name. Routes with the
+     *     same targets and weights form one group, whose name lists all of them, separated by commas
      * @param connections the open TCP connections that came through this group
      * @param share the number of connections that the target should have
      */
@@ -67,6 +67,6 @@ public interface Rebalances {
     /** Throws RefusedException if the proxy cannot be rebalanced, or is being rebalanced already. */
     RunningRebalance start(String proxy, int rate, int maxResets);
 
-    /** Describes how a running rebalance affects a target's new connections; empty if it does not. */
+    /** Describes how a running rebalance affects a target's new connections. Empty if no rebalance affects them. */
     Optional<String> steering(GroupName group, Endpoint target);
 }

@@ -6,12 +6,15 @@ import java.util.List;
 /** The interfaces that the data path is attached to. */
 public interface Interfaces {
 
-    /** Attaches the data path, even to interfaces without a listener. Throws RefusedException (UNKNOWN_INTERFACE). */
+    /**
+     * Attaches the data path, even to interfaces without a listener. Throws RefusedException (UNKNOWN_INTERFACE) if an
+     * interface does not exist.
+     */
     void attach(List<String> names);
 
     /**
      * Detaches the data path from interfaces until {@link #attach} is called, even if they have a listener. Throws
-     * RefusedException (UNKNOWN_INTERFACE).
+     * RefusedException (UNKNOWN_INTERFACE) if Weir knows no interface with one of these names.
      */
     void detach(List<String> names);
 

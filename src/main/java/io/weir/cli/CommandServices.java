@@ -93,7 +93,8 @@ public interface CommandServices {
     List<String> stopsService(Path file, Desired desired);
 
     /**
-     * Lists the changes in a valid configuration file that the running node would refuse to reload, one line each.
+     * Checks whether the running node could reload a valid configuration file. Returns one line for each change that
+     * the node would refuse.
      *
      * @param isReplacement true if the file is a draft that will replace the node's configuration file. If false, the
      *     result is empty unless a node runs with this very file

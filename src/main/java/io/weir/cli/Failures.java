@@ -34,7 +34,8 @@ public final class Failures {
         } catch (IllegalStateException e) {
             throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
         } catch (LinkageError e) {
-            // The cause may be that libbpf could not be loaded. In that case, loading it again throws a clearer error.
+            // A LinkageError can mean that libbpf failed to load. Try to load libbpf again: if that is the problem,
+            // this call throws a clearer error.
             ofKernel(LibbpfLibrary::load);
             throw e;
         }

@@ -50,7 +50,7 @@ public final class ViewReader {
     /**
      * A component of a record.
      *
-     * @param key the name of its JSON field; null if the component is unwrapped
+     * @param key the name of its JSON field; null if the component is annotated with {@code @JsonUnwrapped}
      */
     private record Component(@Nullable SerializedString key, Reader reader) {}
 
@@ -151,12 +151,15 @@ public final class ViewReader {
         return view.cast(recordReader(view).read(object));
     }
 
-    /** Reads an object without building its tree, and skips the fields that the view lacks. */
+    /**
+     * Reads a JSON object straight from the parser, without building a JSON tree. Skips the fields that the record
+     * class {@code view} does not have.
+     */
     public static <T extends Record> T parse(JsonParser parser, Class<T> view) throws IOException {
         return view.cast(recordReader(view).parse(parser));
     }
 
-    /** Visits the elements of an array, which are read as by {@link #parse}. */
+    /** Reads each element of a JSON array with {@link #parse}, and passes it to the visitor. */
     public static <T extends Record> void forEach(JsonParser parser, Class<T> view, Consumer<T> visitor)
             throws IOException {
         if (!parser.isExpectedStartArrayToken()) {

@@ -32,8 +32,9 @@ import reactor.core.publisher.Sinks;
 final class LinkTransport implements Transport {
 
     /**
-     * A fake seed address. scalecube sends its member table only if it knows at least one address, and this class needs
-     * those messages to copy them to unreachable peers. Messages to the fake address itself are discarded.
+     * A fake seed address, which makes scalecube send its member table even if it knows no other node. This class
+     * copies each such message to unreachable peers, so that they can rejoin. Nothing is sent to the fake address
+     * itself.
      */
     static final String MISSING = "missing:1";
 

@@ -126,7 +126,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** Each handshake tells the peer if this node is ready for a failover. Sets the supplier, which must not block. */
+    /** Sets the supplier that tells peers whether this node is ready for a failover. The supplier must not block. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -274,8 +274,8 @@ public final class Membership implements AutoCloseable {
 
     /**
      * Returns the addresses of expected peers that are not members yet, but may be about to join. An address is listed
-     * if it accepts TCP connections or has not been tried yet, for at most {@link PeerSearch#JOIN_TIMEOUT}. The list is
-     * empty if this node is excluded from the cluster.
+     * if it accepts TCP connections or has not been tried yet. It stays listed for at most
+     * {@link PeerSearch#JOIN_TIMEOUT}. The list is empty if this node is excluded from the cluster.
      */
     public List<PeerAddress> joining() {
         return olderNamesake().isPresent() ? List.of() : search.joining(links);
@@ -350,7 +350,7 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** Refuses a peer's data if a live node already has the peer's name. That node's data would be overwritten. */
+        /** If two live nodes have the same name, refuses the newcomer's data. It would overwrite the other's data. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

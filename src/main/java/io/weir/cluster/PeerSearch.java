@@ -70,8 +70,8 @@ final class PeerSearch {
     }
 
     /**
-     * Returns the addresses of expected peers that may be about to join. A peer's seed address can differ from the
-     * address that the peer advertises. The advertised address is returned if the peer has answered before.
+     * Returns the addresses of expected peers that may be about to join. If a peer has answered before, the result has
+     * the address that the peer advertised. That address can differ from the seed address that this node dialed.
      */
     List<PeerAddress> joining(Predicate<PeerAddress> isUnavailable, long now) {
         List<PeerAddress> candidates = missing.expected().stream()

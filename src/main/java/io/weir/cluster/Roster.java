@@ -186,8 +186,8 @@ final class Roster {
     }
 
     /**
-     * Marks a live member as suspected. The call is ignored if the member has already refuted the suspicion, which in
-     * SWIM it does by incrementing its incarnation number.
+     * Marks a live member as suspected. In the SWIM protocol, a member refutes a suspicion by incrementing its
+     * incarnation number. So a suspicion with an older incarnation number is ignored.
      */
     List<MembershipEvent> suspect(UUID boot, int incarnation, long now) {
         return holder(boot)

@@ -218,13 +218,17 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     /**
      * Sends an operator's decision about a target to all nodes, where it overrides the current state.
      *
-     * @return false if this kind of state is not shared, or if the target is not configured here and the store is full
+     * @return false if this kind of state is not shared. Also false if the target is not configured here, and this node
+     *     has no room to store more such targets
      */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets a predicate that tells whether an absent peer still has flows that no other node has taken over. */
+    /**
+     * Sets the test for whether an absent peer has unclaimed flows: flows that no other node has taken over yet. Drains
+     * keep waiting for such a peer.
+     */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

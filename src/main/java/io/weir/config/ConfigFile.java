@@ -137,8 +137,8 @@ public final class ConfigFile {
         try {
             return read(document, fileName);
         } catch (ConfigException invalid) {
-            // JSON text, or text that lacks a quote, can be valid EDN by accident. The errors are then misleading, so
-            // look for these two mistakes and report them instead.
+            // Two mistakes can give valid EDN by accident: writing JSON, and forgetting the closing quote of a string.
+            // The usual errors would then be misleading, so report the mistake itself instead.
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))

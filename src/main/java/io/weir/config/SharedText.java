@@ -225,8 +225,8 @@ public final class SharedText {
                 return patched;
             }
         } catch (ConfigException invalid) {
-            // The patched text is invalid, so regenerate it. If "after" itself is invalid, the caller gets the error
-            // when it parses the result.
+            // The patched text is invalid, so regenerate the whole text. If the new configuration itself is invalid,
+            // the caller gets the error when it parses the returned text.
         }
         return TextPatch.rewrite(text, tree(after));
     }

@@ -83,11 +83,11 @@ final class HostSetup {
     }
 
     /**
-     * Records a listener's mode. Returns true for the first NAT listener, to tell the caller to run {@link
-     * #prepareAll}, which enables IP forwarding.
+     * Records a listener's mode. Returns true for the first NAT listener. The caller must then run {@link #prepareAll},
+     * which enables IP forwarding.
      *
-     * <p>This is needed even if it is the first listener of any mode. An earlier process may have attached an interface
-     * without NAT, and left IP forwarding off.
+     * <p>That call is needed even if this process has had no other listener. An earlier process may have attached an
+     * interface without NAT, and left IP forwarding off.
      */
     boolean note(Image.Service service) {
         boolean hadNatListener = hasNatListener;
@@ -150,8 +150,9 @@ final class HostSetup {
     }
 
     /**
-     * Sets route_localnet, which lets packets from other hosts reach 127.0.0.0/8. Attach the data path first, because
-     * only the data path stops other hosts from sending directly to loopback addresses.
+     * Sets route_localnet, which lets the data path forward clients' packets to targets in 127.0.0.0/8. The setting
+     * would also let other hosts send directly to loopback addresses. The data path blocks such packets, so attach it
+     * before calling this method.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

@@ -223,7 +223,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return delayedBindingRefusal;
     }
 
-    /** Invalidates the cached next hops. (While Weir is not running, the data path does this every second.) */
+    /** Adapts the data path to changed interfaces or routes. This also invalidates the cached next hops. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -245,7 +245,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** If this host is a server of a DSR VIP, stores the MAC addresses of the VIP's other servers. Thread-safe. */
+    /** For each DSR VIP that has a server on this host, stores the MACs of its other servers. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
@@ -351,7 +351,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> new KernelFailures(objects::map, loaded.jiffies(), names));
     }
 
-    /** Opens the inspection for {@code weir explain} and traces. It is thread-safe. Close it before this object. */
+    /** Returns a thread-safe helper for {@code weir explain} and packet traces. Close it before this object. */
     public KernelInspection inspection(IndexLookup names) {
         return new KernelInspection(objects, commands, loaded.jiffies(), names);
     }

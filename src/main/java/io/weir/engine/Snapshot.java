@@ -153,8 +153,8 @@ public record Snapshot(
     }
 
     /**
-     * Whether {@code others} contains the very same objects as {@link #proxies}. A new snapshot reuses the objects of
-     * the previous one if only counters have changed.
+     * Whether {@code others} and {@link #proxies} have the same elements, compared by identity. This works because a
+     * new snapshot reuses the previous snapshot's objects if only counters have changed.
      */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {

@@ -19,16 +19,18 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * Schedules the requests for hash buckets that contain a contested flow. A flow is contested if both this node and
-     * the peer forward it. When the peer resends the flow, this node can leave it to the peer, provided that no packet
-     * of the flow has arrived here for 2 s. The first request therefore waits slightly longer than 2 s.
+     * Schedules the requests to resend contested flows. A flow is contested if both this node and the peer forward it.
+     *
+     * <p>When the peer resends such a flow, this node can give the flow up. It does so only if it has seen no packet of
+     * the flow for 2 s. So the first request is delayed by slightly more than 2 s.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
     /**
-     * The hash buckets that this node must resend to the peer, because each has a flow that both nodes forward. Each
-     * node hashes flows with its own key. This set holds this node's bucket numbers, and {@link #contested} holds the
-     * peer's.
+     * The hash buckets that this node must resend to the peer, because they contain a flow that both nodes forward.
+     *
+     * <p>A flow has a different bucket number on each node, because each node hashes with its own key. This set uses
+     * this node's numbers. {@link #contested} uses the peer's numbers.
      */
     private BitSet contestedHere = new BitSet();
 

@@ -280,7 +280,10 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** Starts or continues a scan of the flow table. A peer's request for a scan aborts a running periodic scan. */
+    /**
+     * Starts or continues a scan of the flow table. Scans run periodically, and when a peer requests one. A requested
+     * scan replaces a periodic scan that is still running.
+     */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS

@@ -36,8 +36,9 @@ final class FlowFingerprint {
                         flow.vip().address())
                 & ~REST;
         Endpoint target = flow.target();
-        // A bucket's checksum is the XOR of its flows' hashes. If the target were hashed alone, two flows could swap
-        // targets without changing that checksum. So also mix in "identity", the hash of protocol, client and VIP.
+        // Hash the target together with "identity" (the hash of protocol, client and VIP), and not by itself. A
+        // bucket's checksum is the XOR of its flows' hashes. Without "identity", that checksum would stay the same if
+        // two flows swapped their targets.
         long destination =
                 mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
         long both = identity | destination;

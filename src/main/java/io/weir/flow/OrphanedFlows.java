@@ -37,7 +37,9 @@ final class OrphanedFlows {
     private final Map<NodeId, Absentee> absentees = new TreeMap<>();
 
     /**
-     * @param shared whether this node has taken over its share of the absent node's flows
+     * A node that is gone. The remaining nodes divide its flows among themselves.
+     *
+     * @param shared whether this node has already taken over its share of those flows
      * @param tries the number of attempts left to take over the remaining flows. An attempt fails if the flow table is
      *     full
      */
@@ -64,8 +66,8 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // The node "other" left earlier, and the remaining nodes divided its flows. One of them, "owner", has
-                // now died, perhaps before it took over its share. So divide the flows of "other" again.
+                // Node A ("other") left earlier, and its flows were divided among the remaining nodes. Now node B
+                // ("owner") has died, perhaps before it took over its share of A's flows. So divide A's flows again.
                 claim(other, survivors);
             }
         });

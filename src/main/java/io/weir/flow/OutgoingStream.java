@@ -158,9 +158,9 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // A frame has one timestamp, which is the time when its first flow was added. The peer adds the time since then
-        // to the age of every flow in the frame. A flow that is added 1 s late would thus appear 1 s too old. So start
-        // a new frame if the current one is old.
+        // Start a new frame if the current one is old. A frame has only one timestamp: the time when its first flow was
+        // added. The peer uses that timestamp to compute the age of every flow in the frame. So if a flow were added
+        // 1 s after the first flow, the peer would overestimate its age by 1 s.
         if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }

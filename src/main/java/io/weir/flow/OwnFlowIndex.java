@@ -18,7 +18,10 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** The flows that an older peer may not support, by kind, so that they can be left out of its checksums. */
+    /**
+     * The flows that an older peer may not support, grouped by kind. They are tracked separately so that they can be
+     * left out of the checksums for such a peer.
+     */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** The factory for the values of {@link #special}. It is a field, to avoid allocating a lambda per flow. */
@@ -125,9 +128,7 @@ final class OwnFlowIndex {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /**
-         * Counts the flows opened since this process started. Includes only the kinds of flow that are in this view.
-         */
+        /** Counts the flows opened since this process started, except for flows that the peer does not support. */
         long openings() {
             return Arrays.stream(opened, 0, holds.ordinal() + 1).sum();
         }

@@ -30,23 +30,25 @@ import java.util.function.Predicate;
 final class ReplicatedFlows {
 
     /**
-     * Decides which node keeps a flow that both this node and the peer forward. This node gives the flow up if the peer
-     * has seen a packet at least this much later than this node has. The nodes compare their idle times in whole
-     * seconds, and repeat the comparison at growing intervals.
+     * Decides which node keeps a flow that both this node and the peer forward. This node gives the flow up if its own
+     * idle time for the flow exceeds the peer's by at least this margin. The nodes compare idle times in whole seconds,
+     * and repeat the comparison at growing intervals.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * If flows did not fit into the replica table, they are requested again once 1/FREE_PART of the table is free.
-     * Asking sooner would be wasteful, because the peer always resends whole hash buckets of flows.
+     * When the replica table is full, this node cannot store more of the peer's flows. It requests the missing flows
+     * again once 1/16 of the table is free. Asking sooner would be wasteful, because the peer always resends whole hash
+     * buckets of flows.
      */
     private static final int FREE_PART = 16;
 
     /**
-     * The maximum number of flow hashes to keep for a peer, as a multiple of the replica table's capacity. A peer with
-     * more flows counts as out of sync. Its missing flows are requested only once it is below the limit again.
+     * The number of flow hashes kept for one peer is at most this factor times the replica table's size. A peer with
+     * more flows counts as out of sync. This node requests the missing flows only after the number of hashes has fallen
+     * below the limit again.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -188,9 +190,14 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Cleans up the replicas of flows that this peer no longer reports. Normally such a flow has ended, and its replica
-     * is removed. There are two exceptions. If another peer reports the flow, the replica is reassigned to that peer.
-     * Otherwise, if this peer has lost its flow table, the flow may still be open, so this node takes it over.
+     * Cleans up the replicas of flows that this peer no longer reports. For each replica, the first matching rule
+     * applies:
+     *
+     * <ol>
+     * <li>If another peer reports the flow, the replica is reassigned to that peer.
+     * <li>If this peer has lost its flow table, the flow may still be open, so this node takes it over.
+     * <li>Otherwise the flow has ended, and the replica is removed. This is the normal case.
+     * </ol>
      *
      * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
      * not know which replicas the other nodes hold.
@@ -221,7 +228,7 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // This replica may have overwritten one from another peer, so ask the other peers to resend theirs.
+                    // Another peer's replica may have been overwritten by this one. Ask the other peers to resend it.
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -279,10 +286,10 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies a FIN or RST that {@link #apply} would skip, because it uses only the last change of each flow.
+     * Applies a FIN or RST that {@link #apply} would miss. That method uses only the last change of each flow.
      *
-     * <p>A batch can report first a flow's FIN or RST, and then the end of the flow (at {@code index}). If this node
-     * forwards the flow too, it needs the FIN or RST. Otherwise the flow would stay open in this node's flow table.
+     * <p>For example, a batch reports a flow's FIN, and later (at {@code index}) the end of that flow. If this node
+     * forwards the flow too, it needs the FIN. Without it, the flow would stay open in this node's flow table.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -349,9 +356,9 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // result.kept() lists flows that both this node and the peer still forward. One node should give each flow up
-        // and keep only a replica. Ask the peer to resend these flows later, so that the nodes can decide again.
-        // Skip a flow if the peer cannot store a replica of it, because the peer would never give that flow up.
+        // Both this node and the peer still forward the flows in result.kept(). One of the two nodes should give up
+        // each flow and keep only a replica. Ask the peer to resend these flows later, so that the nodes decide again.
+        // The exception is a flow for which the peer cannot store a replica. The peer would never give that flow up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

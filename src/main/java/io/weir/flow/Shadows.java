@@ -41,7 +41,7 @@ public interface Shadows {
      * Scans the whole table, and removes each replica of {@code owner} for which {@code gone} returns true. Returns the
      * number of removed replicas.
      *
-     * <p>{@code gone} may call {@link #handOver} during the scan, but must pass only replicas that it has already seen.
+     * <p>The predicate may call {@link #handOver}, but only for replicas that the scan has already visited.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 

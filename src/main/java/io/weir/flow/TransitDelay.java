@@ -7,9 +7,9 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * When a flow is replicated, the delay on the way is added to the flow's age, which requires a copy of the flow
-     * record. Delays below this value need not be added, because the data path compares ages with a tolerance of 500
-     * ms.
+     * Replication delays below this value may be ignored. A longer delay is added to the replicated flow's age, at the
+     * cost of copying the flow record. Ignoring a short delay is safe, because the data path compares ages with a
+     * tolerance of 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

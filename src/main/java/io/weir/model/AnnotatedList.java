@@ -35,8 +35,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
 
     private final List<T> elements;
     /**
-     * The attached values. The key identifies the kind of value, and is that kind's default. For example, health check
-     * options are stored under the key {@code CheckOptions.NONE}.
+     * The attached values. Each kind of value has a default, and that default serves as the map key. For example,
+     * health check options are stored under the key {@code CheckOptions.NONE}.
      */
     private final Map<Object, Object> notes;
 
@@ -72,7 +72,12 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    /** Returns the value attached to the list under the key {@code none}. If there is no value, returns the key. */
+    /**
+     * Returns a value that is attached to the list.
+     *
+     * @param none the default for the wanted kind of value. It is used as the lookup key, and is returned if the list
+     *     has no such value
+     */
     @SuppressWarnings("unchecked") // of() gives each value the same type as its key
     public static <N> N note(List<?> list, N none) {
         return list instanceof AnnotatedList<?> annotated ? (N) annotated.notes.getOrDefault(none, none) : none;

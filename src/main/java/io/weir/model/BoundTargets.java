@@ -15,15 +15,19 @@ public final class BoundTargets {
 
     private BoundTargets() {}
 
-    /** Always returns an empty set: link-local targets no longer need the TC hook. Kept for API compatibility. */
+    /** Always returns an empty set, because no link-local target needs the TC hook. Kept for API compatibility. */
     public static Set<String> needTc(List<Proxy> proxies) {
         return Set.of();
     }
 
     /**
-     * Reports link-local targets that have the same address and port but different interfaces. If {@code
-     * :reply-interfaces} is set, also reports each link-local target whose interface is neither in that list nor used
-     * by a listener. Weir would miss the replies of such a target.
+     * Reports two kinds of invalid link-local targets:
+     *
+     * <ul>
+     * <li>Two targets have the same address and port, but different interfaces.
+     * <li>Weir would miss a target's replies. This happens if {@code :reply-interfaces} is set but omits the target's
+     * interface, unless a listener uses that interface.
+     * </ul>
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

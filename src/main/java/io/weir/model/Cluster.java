@@ -145,9 +145,9 @@ public record Cluster(
     }
 
     /**
-     * Whether the bind address is configured or detected. This value cannot be a record component, because adding a
-     * component would break the public API. Instead, it is stored as a note on the list {@code seeds}, although it has
-     * nothing to do with that list. See {@link AnnotatedList}.
+     * Says whether the bind address is configured or detected. A new record component for this setting would break the
+     * public API. So the setting is attached to the unrelated list {@code seeds} instead. {@link AnnotatedList}
+     * explains how.
      */
     private enum Binding {
         AS_WRITTEN,

@@ -91,9 +91,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. The copy normally keeps this check's {@link #options()}. The
-     * exception is if {@code codes} is an {@link AnnotatedList}. Such a list carries its own check options, and the
-     * copy uses those.
+     * Returns a copy with new expected HTTP statuses. If {@code codes} is a plain list, the copy keeps this check's
+     * {@link #options()}. If it is an {@link AnnotatedList}, the copy uses the options that this list carries.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

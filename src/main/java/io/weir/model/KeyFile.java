@@ -11,7 +11,7 @@ import java.nio.file.Path;
 /** Reads a secret key that is stored as one line in a file. */
 public final class KeyFile {
 
-    /** The file size limit. TLS certificate chains are also read with {@link #read}, and fit easily. */
+    /** The size limit of {@link #read}. That method also reads TLS certificate chains, which are far smaller. */
     private static final int MAX_BYTES = 1 << 20;
 
     /** The error message for an unreadable key file. Callers put the file's name in front of it. */
@@ -31,8 +31,9 @@ public final class KeyFile {
     }
 
     /**
-     * Returns a key file's name for error messages, or a placeholder if the name may be the secret key, entered by
-     * mistake. The name is shown only if it has an extension, or if the file or its directory exists.
+     * Returns a key file's name for error messages. A user may have entered the secret key itself in place of the name.
+     * So the name is shown only if it has an extension, or if the file or its directory exists. Otherwise this method
+     * returns a placeholder.
      */
     public static String name(Path file) {
         Path folder = file.getParent();

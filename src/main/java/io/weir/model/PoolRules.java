@@ -85,7 +85,10 @@ public final class PoolRules {
                         + "\": name its program under :commands in the settings of the node's file");
     }
 
-    /** Checks the limit on the total number of prefixes. Proxies with identical allow and deny lists count once. */
+    /**
+     * Checks the limit on the total number of prefixes in allow and deny lists. If several proxies have the same two
+     * lists, their prefixes are counted only once.
+     */
     private Optional<Violation> excess(Proxy proxy) {
         List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
         int own = lists.add(pair)

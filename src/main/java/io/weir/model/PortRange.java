@@ -43,7 +43,10 @@ public record PortRange(int first, int last) implements Comparable<PortRange> {
         return first <= other.last && other.first <= last;
     }
 
-    /** Splits the range into as few blocks as possible, at most 30. Each is aligned and has a power-of-two size. */
+    /**
+     * Splits the range into as few blocks as possible. A block's size is a power of two, and its first port is a
+     * multiple of that size. For example, 6-11 becomes 6-7 and 8-11. No range needs more than 30 blocks.
+     */
     public List<PortRange> blocks() {
         List<PortRange> blocks = new ArrayList<>();
         for (int next = first; next <= last; ) {

@@ -209,7 +209,7 @@ public record Proxy(
         return listen.hasPorts() && targets().anyMatch(Rules::omitsPort);
     }
 
-    /** Returns the proxy's host names: those of targets, and those that routes use to match a client's address. */
+    /** Returns the host names of the proxy's targets, and the clients' host names in its source routes. */
     public Stream<String> hosts() {
         return withSourceHosts(names());
     }

@@ -9,10 +9,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * An option of a proxy, read with {@link Proxy#option} and set with {@link Proxy#with(ProxyOption, Object)}. Options
- * are constants rather than record components, so that a new option breaks no user's constructor call or pattern.
+ * An option of a proxy, read with {@link Proxy#option} and set with {@link Proxy#with(ProxyOption, Object)}.
  *
- * @param <T> the type of its value, which is immutable
+ * <p>Options are constants, not components of the record {@link Proxy}. A new component would break all user code that
+ * calls the record's constructor or matches it with a record pattern.
+ *
+ * @param <T> the type of the option's value, which is immutable
  */
 public final class ProxyOption<T> {
 

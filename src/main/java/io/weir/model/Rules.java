@@ -41,8 +41,8 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before returns the last valid version of a proxy, which lets this method skip work. Parts that have not
-     *     changed since that version are known to be valid, and are checked only for conflicts with other proxies
+     * @param before returns the last valid version of a proxy. It is used to save work: the unchanged parts of a proxy
+     *     are checked only for conflicts with other proxies
      */
     public static void check(
             List<Proxy> proxies,

@@ -75,7 +75,7 @@ public record TargetSource(Kind kind, String location) {
         return proxy.names().anyMatch(name -> of(name).isPresent());
     }
 
-    /** Returns the configured path of each target that stands for a file of targets. */
+    /** Finds the entries of {@code targets} that are file sources, and returns the files' paths as configured. */
     public static Stream<String> files(Stream<Target> targets) {
         return targets.flatMap(target -> of(target.destination()).stream())
                 .filter(source -> source.kind == Kind.FILE)

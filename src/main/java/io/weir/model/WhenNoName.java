@@ -2,7 +2,9 @@ package io.weir.model;
 
 /** What a proxy with SNI routes does if the client's TLS ClientHello is missing, incomplete or not valid TLS. */
 public enum WhenNoName {
-    /** The SNI routes are ignored. A route that matches the client's address applies, or else the default target. */
+    /**
+     * The SNI routes are ignored. The connection uses a source route if one matches, and otherwise the default target.
+     */
     DEFAULT,
     /** The connection is reset. */
     REJECT

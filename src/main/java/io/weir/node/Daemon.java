@@ -167,7 +167,10 @@ public final class Daemon implements Configurations, AutoCloseable {
         requests.request("the file has changed");
     }
 
-    /** Requests a reload if the configuration file was edited during startup. Edits of access lists do not count. */
+    /**
+     * Requests a reload if the configuration file was edited during startup. Ignores edits of the files that hold allow
+     * and deny lists, which show up as a changed checksum.
+     */
     private void reloadIfChanged(ConfigSource from) {
         try {
             if (reload.preview(from.read()).stream()

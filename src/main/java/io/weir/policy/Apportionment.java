@@ -28,8 +28,8 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // The largest remainders get the leftover units. The units run out before the nonzero remainders do. So a zero
-        // weight, whose remainder is 0, never gets a unit.
+        // The largest remainders get the leftover units, one each. There are never more leftover units than nonzero
+        // remainders. A zero weight has the remainder 0, so it never gets a unit.
         IntStream.range(0, weights.length)
                 .boxed()
                 .sorted((a, b) -> Long.compare(remainders[b], remainders[a])) // stable: ties keep their order

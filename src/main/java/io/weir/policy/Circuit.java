@@ -37,7 +37,10 @@ public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /** How long to wait for an RST on trial connections: 1 s for the RST to arrive, plus 1 s to poll the counters. */
+    /**
+     * How long the circuit stays half open after its trial connections have succeeded, in case the target still resets
+     * one of them. This allows 1 s for the RST to arrive, and 1 s to poll the counters.
+     */
     long SETTLE_MS = 2000;
 
     /** The minimum wait for the results of trial connections. It is twice the default handshake timeout. */
@@ -49,7 +52,7 @@ public sealed interface Circuit {
      * The circuit is open, so the target gets no new connections.
      *
      * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param usual the target's normal load, measured as the connections in the window before the circuit opened
+     * @param usual the target's normal load: how many connections the sliding window held when the circuit opened
      * @param why a human-readable reason
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
@@ -192,7 +195,10 @@ public sealed interface Circuit {
         return at.isPresent() ? OptionalLong.of(at.getAsLong() + more) : at;
     }
 
-    /** The time between doublings of the weight in a half-open circuit. It is at least the sampling interval, 1 s. */
+    /**
+     * While the circuit is half open, the target's weight doubles at this interval. The minimum is 1 s, because the
+     * connection counts are sampled once a second.
+     */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }

@@ -26,7 +26,10 @@ public record Imbalance(List<Load> loads, int absent) {
      */
     public record Load(int weight, int open, int room) {}
 
-    /** Splits all connections by weight. A target gets no more than its limit allows, and the others get the rest. */
+    /**
+     * Returns each target's share: how many connections it should have according to its weight. A share is capped at
+     * the target's connection limit, and the excess goes to the other targets.
+     */
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
@@ -62,7 +65,10 @@ public record Imbalance(List<Load> loads, int absent) {
                 .toArray();
     }
 
-    /** Whether each target differs from its share by at most {@code percent}, or by one connection. */
+    /**
+     * Whether every target has about as many connections as it should. The allowed difference is {@code percent}
+     * percent of the target's share, but at least one connection.
+     */
     public boolean isWithin(int percent) {
         int[] shares = shares();
         return IntStream.range(0, shares.length)

@@ -36,7 +36,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     }
 
     /**
-     * Updates the factor (level) by which each target's weight is multiplied.
+     * Updates each target's level, which is the factor by which its weight is multiplied.
      *
      * <p>The ideal factor is (mean load / load)². For example, a target with twice the mean load should get 1/4. An
      * exponent above 2 would balance better, but oscillate. Each call moves the factor only a quarter of the way

@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 /** Builds the round-robin table. Each target gets slots in proportion to its weight, and they are evenly spaced. */
 public final class RoundRobinTable {
     /**
-     * The number of table slots that each target needs. The data path keeps a list of the table's targets in a separate
-     * map (see {@code bpf/select/members.h}). The table's size limits that list to one entry per 16 slots. Each target
-     * takes two entries, its index and its weight, so it needs 2 × 16 slots.
+     * The minimum number of table slots per target. The data path lists the table's targets in a separate map (see
+     * {@code bpf/select/members.h}). That list gets one entry for every 16 slots of the table. A target needs two
+     * entries, for its index and its weight. So the table must have 32 slots per target.
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 

@@ -4,9 +4,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Chooses the number of slots of a Maglev table. The sizes are primes, as the algorithm requires. They are far apart,
- * so that a growing group rarely changes size: a new size maps nearly every hash to a different slot. The largest size
- * is 655,373, as in the Maglev paper.
+ * Chooses the number of slots of a Maglev table. The sizes are primes, as the algorithm requires. The largest size is
+ * 655,373, as in the Maglev paper.
+ *
+ * <p>Changing the size maps nearly every hash to a different slot. So the sizes are far apart, and a growing group
+ * rarely needs the next one.
  */
 public final class TableSize {
 
@@ -49,7 +51,8 @@ public final class TableSize {
 
     /**
      * Returns the smallest of the {@link #SIZES} that gives every target at least 100 slots. The result is at least
-     * 4,099. If no allowed size is large enough, returns the largest allowed size (see {@link #MANY_TARGETS}).
+     * 4,099. It is at most 655,373, or {@link #LARGEST_FOR_MANY} for a group with more than {@link #MANY_TARGETS}
+     * targets. At that maximum, a target may get fewer than 100 slots.
      */
     private static int best(int[] weights) {
         long total = 0;

@@ -230,7 +230,9 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    /** Sends a PROXY header with this connection's addresses. A server may reject a header that has no addresses. */
+    /**
+     * Sends a PROXY header. It includes this connection's addresses, because a server may reject a header without them.
+     */
     private static void sendProxyHeader(ProxyProtocol version, Socket socket) throws IOException {
         IpAddress from = IpAddress.of(socket.getLocalAddress());
         IpAddress to = IpAddress.of(socket.getInetAddress());

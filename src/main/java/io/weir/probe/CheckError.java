@@ -12,7 +12,10 @@ public enum CheckError {
     CONNECTION_CLOSED,
     /** The target sent no complete response within the check's timeout. */
     TIMEOUT,
-    /** This host has a route, but the router or the target does not answer, for example to an ARP request. */
+    /**
+     * "No route to host". The routing table has a route, but the router or the target does not answer, for example to
+     * an ARP request.
+     */
     NO_ROUTE,
     /** This host has no route to the target, or the link of that route is down. */
     NETWORK_UNREACHABLE,

@@ -65,8 +65,8 @@ final class FailureClassifier {
     }
 
     /**
-     * Returns an error message if this host has no route or link to the destination. The test connects a UDP socket,
-     * which looks up the route without sending anything.
+     * Returns an error message if this host has no route or link to the destination. To find out, this method connects
+     * a UDP socket. That makes the kernel look up the route without sending anything.
      */
     private static Optional<String> routingError(DatagramSocket socket, InetSocketAddress destination)
             throws SocketException {

@@ -195,7 +195,7 @@ public final class HealthProber implements AutoCloseable {
                 })));
     }
 
-    /** Checks the targets to which this host had no link or route, without waiting for their next interval. */
+    /** Rechecks at once each target whose last check failed because this host had no link or route to it. */
     public void checkUnreachableTargets() {
         runner.locked(() -> watched.forEach((target, entry) -> {
             if (entry.last.orElse(null) instanceof CheckResult.Failed failed

@@ -51,7 +51,10 @@ public final class NameWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
 
-    /** Each DNS refresh is up to 5 % of the interval early or late, so the gap between two varies by up to 10 %. */
+    /**
+     * Each DNS refresh runs early or late by up to 5 % of the interval. So the time between two refreshes varies by up
+     * to 10 %.
+     */
     private static final double JITTER = 0.05;
 
     private final Sink sink;

@@ -108,8 +108,8 @@ final class Schedule<K> {
     }
 
     /**
-     * Schedules a task's next run, and skips any missed runs. Jitter can make a run earlier, so the run's regular time
-     * must be more than the maximum jitter after {@code now}.
+     * Schedules a task's next run, and skips any missed runs. {@code entry.regular} is the time of the run without
+     * jitter. It is advanced by whole intervals, until even the earliest possible jitter leaves the run in the future.
      */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;

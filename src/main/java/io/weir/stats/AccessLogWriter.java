@@ -112,8 +112,8 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     /**
-     * Whether log lines were dropped recently. The caller's thread checks for new drops, because the writer's thread
-     * may be blocked on an unresponsive disk.
+     * Whether log lines were dropped recently. This method also detects new drops. The writer's thread cannot be relied
+     * on for that, because an unresponsive disk may block it.
      */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = subscription.lost();
@@ -228,7 +228,8 @@ final class AccessLogWriter implements AutoCloseable {
         subscription.close();
         failedOnes.close();
         stop.countDown(); // stop the writer with a latch, because an interrupt would close the file in mid-line
-        if (Interrupts.await(thread::join)) { // if the wait is interrupted, the writer may still be using the file
+        // Finish only if the writer's thread has ended. After an interrupted wait, it may still be using the file.
+        if (Interrupts.await(thread::join)) {
             finish();
             file.close();
         }

@@ -46,8 +46,8 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
 
     @Override
     public int compareTo(Cursor other) {
-        // Sorting calls this about 20 times per connection. The client's address or port almost always decides, so
-        // compare them without further calls, which the C1 compiler would not inline.
+        // Sorting calls this method about 20 times per connection. The client's address or port almost always decides
+        // the order. So compare these two right here: the C1 compiler would not inline a helper method.
         IpAddress address = client.address();
         IpAddress otherAddress = other.client.address();
         if (address.high() == otherAddress.high() && address.family() == otherAddress.family()) {

@@ -54,7 +54,8 @@ public record RawEvent(
      * The data path asks the node to send TCP probes to the connection's client and target. Normally, the probes check
      * whether the connection is still open.
      *
-     * @param isDeleted whether this node has ended the connection. If so, the probes serve to reset both ends instead
+     * @param isDeleted whether this node has ended the connection. If so, the purpose of the probes is to reset
+     *     the client and the target
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

@@ -22,7 +22,8 @@ class ControlPartTest {
 
     @Test
     void two_versions_are_compared_by_the_median_ratio_of_their_times() throws Exception {
-        // There are three rounds. The current code runs first in rounds 1 and 3, and the release in round 2.
+        // The arguments are the number of rounds (3), and then the time of each run in order. The current code runs
+        // first in rounds 1 and 3. The release runs first in round 2.
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);
@@ -40,9 +41,9 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failed_benchmark_of_the_other_version_is_fatal_only_for_a_release()
+    void a_failure_of_the_baseline_aborts_the_comparison_only_if_the_baseline_is_a_release()
             throws Exception {
-        // If the other version is an unreleased commit, its failure only adds a note to the row.
+        // The baseline is the version to compare with. If it is an unreleased commit, a failure only adds a note.
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

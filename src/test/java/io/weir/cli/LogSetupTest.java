@@ -40,13 +40,13 @@ class LogSetupTest {
     }
 
     @Test
-    void a_logback_xml_on_the_class_path_takes_precedence() throws Exception {
+    void a_logback_xml_on_the_class_path_overrides_the_default_logging() throws Exception {
         Files.writeString(directory.resolve("logback.xml"), OWN);
         assertThat(logged()).containsExactly("own a dead peer");
     }
 
     @Test
-    void a_logback_file_named_by_a_property_takes_precedence() throws Exception {
+    void a_logback_file_named_by_a_system_property_overrides_the_default_logging() throws Exception {
         Path named = Files.writeString(directory.resolve("named.xml"), OWN);
         assertThat(logged("-Dlogback.configurationFile=" + named)).containsExactly("own a dead peer");
     }

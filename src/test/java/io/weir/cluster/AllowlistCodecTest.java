@@ -115,7 +115,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void the_codec_reports_the_status_of_a_member_when_it_encodes_its_record() {
+    void encoding_a_membership_record_reports_the_member_status_to_the_callback() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }

@@ -40,7 +40,8 @@ class JoiningAddressesTest {
     }
 
     @Test
-    void a_members_host_name_does_not_count_as_joining_even_after_its_alias_expires() {
+    void a_host_name_does_not_count_as_joining_if_it_belongs_to_a_member() {
+        // An alias maps the host name to the member's address. The result must hold even after that alias expires.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();

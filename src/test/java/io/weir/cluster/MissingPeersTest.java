@@ -35,8 +35,9 @@ class MissingPeersTest {
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3), address(9));
     }
 
+    /** The node skips its own address in the list. */
     @Test
-    void a_node_contacts_only_the_new_seeds_and_skips_its_own_address() {
+    void after_the_seed_list_changes_only_the_new_list_is_contacted() {
         missing.seeds(List.of(address(1), address(3), address(4)));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
     }

@@ -64,7 +64,7 @@ class RosterTest {
     }
 
     @Test
-    void a_connection_through_a_vip_is_refused_if_the_answering_node_is_already_a_member() {
+    void a_peer_reached_through_a_vip_is_refused_if_it_is_already_a_member() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);

@@ -169,7 +169,8 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_peers_failure_report_applies_until_a_local_check_passes_or_the_peer_dies() {
+    void a_passing_local_check_overrides_a_failure_that_a_peer_reported() {
+        // The reported failure also stops applying when the reporting peer dies.
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
         healthIs(0, Status.UNHEALTHY, "connection refused");

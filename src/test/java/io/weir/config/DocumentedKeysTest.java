@@ -58,8 +58,8 @@ final class DocumentedKeysTest {
     }
 
     /**
-     * Returns the text with which a key's "default; range" cell in the manual must begin. The cell of {@code :type} may
-     * omit the allowed values, because docs/health-checks.md lists them.
+     * Returns the expected start of a key's "default; range" cell in the manual. For {@code :type}, only the default is
+     * expected, because docs/health-checks.md lists the allowed values.
      */
     private static String required(Row declared) {
         return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();

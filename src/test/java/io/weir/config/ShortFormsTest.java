@@ -37,7 +37,7 @@ class ShortFormsTest {
                 .isFalse();
     }
 
-    /** The file also has comments and CRLF line endings. */
+    /** This test also checks that a prefix file may contain comments and CRLF line endings. */
     @Test
     void a_prefix_file_may_be_written_in_utf_16(@TempDir Path directory) throws IOException {
         Path list = Files.writeString(

@@ -51,7 +51,7 @@ class SniRoutesInFileTest {
 
     @Test
     void a_diff_names_an_added_or_removed_sni_route() {
-        // The route is the proxy's only SNI route.
+        // The proxy has only one SNI route, "a.example". So the configuration "without" has no SNI routes at all.
         Desired with = file.desired();
         Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
         assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))

@@ -61,8 +61,8 @@ class StoredListTest {
     }
 
     /**
-     * The shared configuration names an access list file outside the allowed directory, and also embeds a copy of that
-     * list. The path contains "." or "..". Despite the embedded copy, Weir must refuse the path and not read the file.
+     * The shared configuration names an access list file outside the allowed directory, by a path that contains "." or
+     * "..". Weir must refuse that path and not read the file, even though the configuration embeds a copy of the list.
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})

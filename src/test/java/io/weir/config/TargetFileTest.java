@@ -103,7 +103,10 @@ class TargetFileTest {
                 .forEach(part -> assertThatThrownBy(() -> read(part), part).isInstanceOf(InvalidFileException.class));
     }
 
-    /** The file may be only partly written. If a target has used port 8080, a final "80" may be "8080" cut short. */
+    /**
+     * The file may be only partly written. Suppose that a target has used port 8080, and the file now ends in ":80"
+     * without a newline. That line may be the first part of a line that ends in ":8080".
+     */
     @Test
     void a_last_line_without_a_newline_is_refused_if_its_port_looks_truncated() throws Exception {
         assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no newline");

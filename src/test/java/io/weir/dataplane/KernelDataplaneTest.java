@@ -104,7 +104,8 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void stale_counters_are_deleted_after_256_target_removals_or_when_an_index_is_reused() throws Exception {
+    void stale_connection_counters_are_eventually_deleted() throws Exception {
+        // The cleanup runs after 256 target removals. It also runs when a target's index is reused.
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);

@@ -227,7 +227,7 @@ class PeerFlowsTest {
         }
     }
 
-    /** A node that starts without a cluster drops all replicated flows. */
+    /** Also checks that a node drops all replicated flows if it starts with clustering disabled. */
     @Test
     void replicated_flows_of_an_unknown_peer_are_dropped_at_startup() {
         try (KernelDataplane before = open(100);

@@ -146,8 +146,8 @@ class TakeoverTest extends TakeoverFixture {
                     source.read(events::add, 100);
                 }
                 if (change == Change.ABI) {
-                    // The end event of this connection was written to the old version's maps, which this test does not
-                    // read.
+                    // Do not expect an end event for the connection that endAfter() opened at step COPIED. That event
+                    // went to the old version's maps, which this test does not read.
                     conversations.remove(4);
                 }
                 assertThat(events)
@@ -161,8 +161,9 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Called after each step of a migration to new BPF maps. After steps COPIED and EXPIRY, closes two connections: one
-     * from before the migration, and one that is opened here. Then waits until both flows have timed out.
+     * Called after each step of a migration to new BPF maps. Acts at two points: before the programs switch to the new
+     * maps (COPIED), and afterwards (EXPIRY). Each time, it opens and closes a new connection, and closes one
+     * connection from before the migration. Then it waits until both flows have timed out.
      */
     private void endAfter(Step step, ServerSocket server, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {

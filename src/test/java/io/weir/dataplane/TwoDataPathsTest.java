@@ -137,8 +137,8 @@ class TwoDataPathsTest {
     }
 
     /**
-     * Asserts that a process in another network namespace is told where the data path is attached. Both namespaces have
-     * an interface named front0, so the interface's name alone would mislead that process.
+     * Asserts that a process in the namespace "other" is told that the data path is attached in the namespace "lb".
+     * Both namespaces have an interface named "front0", so the interface's name alone would be misleading.
      */
     private void assertOtherNamespaceLearnsWhereItIsAttached() throws Exception {
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();

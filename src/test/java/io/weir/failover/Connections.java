@@ -119,9 +119,11 @@ public final class Connections {
     }
 
     /**
-     * Opens the connections that were due at the previous timer tick. A tick may close thousands of sockets, but Java
-     * frees their file descriptors only at the next select. Opening new connections one tick late therefore avoids
-     * running out of descriptors.
+     * Opens new connections. Short-lived connections are opened one timer tick late, so that the process does not run
+     * out of file descriptors. The reason is that a tick may close thousands of sockets, and Java frees their
+     * descriptors only at the next {@code select()}.
+     *
+     * @param last the time of the previous tick
      */
     private void open(long last, long now) {
         for (int i = 0; i < AT_ONCE && !vacant.isEmpty(); i++) {

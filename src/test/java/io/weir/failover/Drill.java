@@ -141,8 +141,8 @@ public final class Drill implements AutoCloseable {
      * Opens the long-lived connections, starts the short ones, and waits until the traffic is steady.
      *
      * @param each the normal number of new connections per second
-     * @param before a higher rate for a one-second burst that precedes each measurement. There is no burst unless this
-     *     rate exceeds the normal rate
+     * @param before the number of new connections in a one-second burst before each measurement. There is a burst only
+     *     if this number is greater than {@code each}
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);

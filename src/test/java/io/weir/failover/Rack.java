@@ -186,15 +186,18 @@ public final class Rack implements AutoCloseable {
 
     /**
      * Adds a router between the client and the VIPs. The router is 192.0.2.1 on the client network, and the default
-     * gateway on the backend network. Also moves the second backend address to a separate host. That way, a packet sent
-     * to the wrong backend reaches a host that does not know the connection, and the test notices the error.
+     * gateway on the backend network.
+     *
+     * <p>Also moves the backend address 10.0.0.2 (and its IPv6 counterpart) to a host of its own. With two backend
+     * hosts, the test notices if a packet goes to the wrong one, because that host does not know the connection.
      */
     void route() {
         host(ROUTER, 1);
         plug(ROUTER, "eth0", "front", "router-0", 0);
         plug(ROUTER, "eth1", "back", "router-1", 0);
-        // Hash on addresses, protocol and ports (policy 3). Policy 1 would reuse the sending socket's hash, which a
-        // veth preserves. Linux changes that hash at each timeout, which would move the connection to another node.
+        // Make ECMP hash the addresses, protocol and ports (policy 3). Do not use policy 1: behind a veth, it reuses
+        // the hash of the sender's socket. Linux changes a socket's hash at each TCP timeout, so the connection would
+        // move to another node.
         in(
                 ROUTER,
                 "sysctl -qw net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"

@@ -26,7 +26,10 @@ final class Survey {
 
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    /** A connect time above this means that the first SYN was lost, because TCP retransmits it after one second. */
+    /**
+     * If connecting takes longer than this, the first SYN was lost. TCP retransmits a SYN after one second, and this
+     * limit is just below that.
+     */
     private static final long UNANSWERED = SECOND * 9 / 10;
 
     /** The interval between test requests. Each request is sent on the next idle connection. */
@@ -121,8 +124,8 @@ final class Survey {
     }
 
     /**
-     * Ends the measurement and returns its results. A connection counts as "silent" if the data that it expects is
-     * overdue.
+     * Ends the measurement and returns its results. They count the connections that have broken, and the "silent"
+     * connections, which are still waiting for overdue data.
      */
     Outcome tell(long now, int perSecond) {
         Map<Group, Held> held = new EnumMap<>(Group.class);

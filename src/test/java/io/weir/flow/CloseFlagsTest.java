@@ -82,9 +82,12 @@ class CloseFlagsTest {
         assertThat(peer.tables.shadows).isEmpty();
     }
 
-    /** A connection's FINs may have passed through the peer only. TCP probes find such closed connections. */
+    /**
+     * The peer may have forwarded a connection's FINs, which this node then never saw. One round of TCP probes finds
+     * such closed connections.
+     */
     @Test
-    void a_node_probes_its_connections_once_after_resending_them_to_a_restarted_peer() {
+    void a_node_probes_its_connections_when_a_restarted_peer_is_back_in_sync() {
         nodes.carry(owner, 1);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);

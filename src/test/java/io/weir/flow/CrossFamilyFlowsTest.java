@@ -83,7 +83,7 @@ class CrossFamilyFlowsTest {
                 "06" + HEAD + V4_LISTENER + V4_TARGET + "0001" + "24" + V4_CLIENT + V4_SOURCE + "01");
     }
 
-    /** Cross-family flows need version 7. A frame with only other flows must not have that version. */
+    /** A frame must have version 7 if it contains a cross-family flow, and an older version otherwise. */
     @Test
     void a_replication_frame_with_the_wrong_version_for_its_flows_is_refused() {
         byte[] crossing = FlowFrameWriter.write(frame(TO_V4));

@@ -40,8 +40,9 @@ class FlowExchangeTest {
     }
 
     /**
-     * A node sends TCP probes to find out which idle connections have closed. The reply to a probe may arrive at the
-     * new peer. That peer can translate the reply only if it already has the flow.
+     * A node sends TCP probes on idle connections, to find out which of them have closed. The reply to a probe may
+     * arrive at the new peer instead of at this node. The peer needs the flow to translate that reply, so the probes
+     * must wait until the peer has all flows.
      */
     @Test
     void a_node_probes_idle_connections_only_after_a_new_peer_has_received_all_flows() {

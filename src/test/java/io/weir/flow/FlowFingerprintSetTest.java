@@ -191,8 +191,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Set bit 0 in every fingerprint. Only an even number of fingerprints can then XOR to zero, so the test can
-            // split the result into two halves.
+            // The test splits the result into two halves, so it needs an even number of flows. To ensure that, set bit
+            // 0 in every fingerprint. An odd number of fingerprints then never XORs to zero.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet of = new BitSet();
             of.set(i);

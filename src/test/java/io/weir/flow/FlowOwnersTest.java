@@ -56,7 +56,7 @@ class FlowOwnersTest {
 
     @Test
     void a_node_gets_back_in_sync_after_a_malformed_frame() {
-        // The frame comes from node one, which has replication disabled.
+        // Node one restarts with replication disabled. Node two then receives a malformed frame from node one.
         nodes.leave(one);
         nodes.startUnshared(one);
         nodes.run(Duration.ofSeconds(1));
@@ -129,7 +129,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_that_times_out_on_one_node_is_replicated_back_from_the_other() {
+    void a_node_whose_flow_times_out_gets_a_replica_from_the_peer_that_still_forwards_it() {
         // Node two still forwards the flow when it times out on node one.
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -173,8 +173,8 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.carry(one, 100);
-        // Node two is told that lb-3 has survived too, so it leaves half of the dead node's flows to lb-3. No lb-3
-        // exists, so those flows stay unclaimed.
+        // Kill node one, and tell node two that there is another survivor, "lb-3". Node two therefore takes only half
+        // of the flows. But "lb-3" does not exist, so the other half stays unclaimed.
         nodes.kill(one, Set.of(two.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);

@@ -200,7 +200,7 @@ class FlowSimulationTest {
         settle(site, world);
     }
 
-    /** Runs the simulation for up to two seconds, until every node's copies match the flows of their owners. */
+    /** Runs the simulation until all replicas match the original flows. Fails if that takes over two seconds. */
     private static void settle(Site site, World world) {
         List<String> wrong = List.of("not looked");
         for (int i = 0; i < 200 && !wrong.isEmpty(); i++) {

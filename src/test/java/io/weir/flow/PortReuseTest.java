@@ -51,7 +51,7 @@ class PortReuseTest {
     }
 
     @Test
-    void a_stale_flow_is_replicated_again_after_the_newer_connection_on_its_port_closes() {
+    void an_old_connection_is_replicated_again_when_the_connection_that_replaced_it_closes() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

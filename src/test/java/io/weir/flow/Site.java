@@ -21,9 +21,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Clients that talk to servers through the nodes of a simulated cluster. Their packets all arrive at one node, as with
- * a floating address, or are spread over the nodes, as with ECMP routers. The routing changes on {@link #reroute} and
- * when a node stops forwarding.
+ * Simulates clients that talk to servers through the nodes of a cluster. There are two kinds of routing. As with a
+ * floating address, all packets can go to one node. As with ECMP routers, packets can be spread over the nodes. The
+ * routing changes when {@link #reroute} is called, and when a node stops forwarding.
  */
 final class Site {
 
@@ -136,8 +136,8 @@ final class Site {
     }
 
     /**
-     * Whether the routers send packets to a node. A rebooted node gets packets only after it has been in sync with all
-     * its peers for one second.
+     * Whether the routers send packets to a node. After a reboot, a node is {@code unready} and gets no packets. It
+     * becomes ready when it has been in sync with all its peers for one second.
      */
     private boolean forwards(NodeId id) {
         return !unready.contains(id) && (world.process(id).isPresent() || !hostDies.contains(id));
@@ -228,8 +228,8 @@ final class Site {
     }
 
     /**
-     * Picks a target for a new connection. Some TCP connections simulate SNI routing. They all get the same target, but
-     * each gets a random TCP sequence offset. So only the offset shows whether a node has the right flow.
+     * Picks a target for a new connection. Some TCP connections simulate SNI routing. Their flows all have the same
+     * target, and differ only in a random TCP sequence offset. So the test can tell them apart only by that offset.
      */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP

@@ -77,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_older_node_needs_no_resync_after_its_flow_is_replaced_by_an_sni_flow() {
+    void an_older_node_needs_no_resync_after_a_peer_replaces_one_of_its_flows_with_an_sni_flow() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);
@@ -88,14 +88,14 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void comparing_checksums_repairs_a_replicated_flow_with_a_wrong_sequence_offset() {
+    void a_replica_with_a_wrong_sequence_offset_is_repaired_after_a_checksum_mismatch() {
         one.splice(1, 7);
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // The node "one" has not noticed that the offset changed from 7 to 8, because its flow events are discarded. A
-        // reconnect makes it rescan its flow table. Its checksum then differs from the checksum of the node "two",
-        // which triggers the repair.
+        // The flow's sequence offset has changed from 7 to 8. Node "one" has missed the change, because the test
+        // discards its flow events. The reconnect below makes node "one" rescan its flow table and find the change. Its
+        // checksum then differs from that of node "two", and the mismatch triggers the repair.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

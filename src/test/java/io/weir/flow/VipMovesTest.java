@@ -63,15 +63,18 @@ class VipMovesTest {
         assertThat(master.tables.probeRequests).isEqualTo(before + 1);
     }
 
-    /** The backup gets the VIP first. The address hook moves the traffic to the backup several seconds later. */
+    /**
+     * The backup gets the VIP first. The traffic follows several seconds later, when the {@code :address-hook} program
+     * has rerouted it.
+     */
     @Test
     void idle_connections_reach_the_new_master_even_if_the_traffic_moves_late() {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // The traffic has not moved yet, so the replies to the probes reach the old master. The reply for flow 0
-        // arrives just after the takeover, so both nodes own flow 0. The reply for flow 1 arrives later, so the old
-        // master takes flow 1 back.
+        // The backup has now taken over both flows. But the network still sends their packets, including the replies to
+        // the TCP probes, to the old master. Flow 0's packet arrives just after the takeover, so both nodes own flow 0.
+        // Flow 1's packet arrives 4 s later, so the old master takes flow 1 back.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

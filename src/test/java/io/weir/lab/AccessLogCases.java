@@ -113,8 +113,8 @@ abstract class AccessLogCases {
         JsonNode datagrams = line(web);
         assertThat(datagrams.path("protocol").asText()).isEqualTo("udp");
         assertThat(datagrams.path("ended").asText()).isEqualTo("timeout");
-        // The packet counts are not exact, for two reasons. Weir starts counting only when the client sends a datagram
-        // after the server's first reply. Also, the client may resend a datagram.
+        // The test cannot predict the exact packet counts. Weir does not count the first datagrams: counting starts
+        // with the first datagram that the client sends after a reply. Also, the client may resend a datagram.
         int questions = datagrams.path("packets-to-target").asInt();
         int answers = datagrams.path("packets-to-client").asInt();
         assertThat(questions).isPositive();

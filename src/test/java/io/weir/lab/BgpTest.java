@@ -95,7 +95,10 @@ class BgpTest {
         }
     }
 
-    /** Waits until the trace shows a server's reply to {@code source} being translated to come from {@code vip}. */
+    /**
+     * Waits until the trace shows a server's reply to {@code source}. Asserts that Weir changed the reply's source
+     * address to {@code vip}.
+     */
     private static void assertTracesReplies(BackgroundProcess trace, String source, String vip) {
         String to = " > " + source + ":";
         assertThat(trace.await(line -> line.contains(to)))
@@ -260,8 +263,8 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // The connections from node one's address are lost. "ofOne" counts them, but may also include a few
-                    // health checks, so allow a small difference.
+                    // The connections that use the address of node ONE are lost. The variable "ofOne" is their number.
+                    // It may also include a few health checks, so allow a small difference.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",

@@ -30,8 +30,9 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * Round robin cycles per measurement. If Weir wrongly keeps a removed instance, its real cycle is longer than
-     * expected. A measurement of only one cycle could then end before it reaches that instance.
+     * The number of round robin cycles that each measurement covers. One cycle is not enough. If Weir wrongly keeps a
+     * removed instance, Weir's cycle is longer than the test expects. The measurement could then end before that
+     * instance gets a connection.
      */
     private static final int CYCLES = 2;
 
@@ -100,11 +101,11 @@ class ConsulTest {
     }
 
     /**
-     * Consul's UDP answer has only three records and fits into 512 bytes. Weir can therefore tell only from the
-     * truncation (TC) flag that the answer is incomplete.
+     * A DNS forwarder limits UDP answers to 512 bytes. Consul's answer has only three records, so it fits. Only the
+     * truncation (TC) flag, which Consul sets with "enable_truncate", tells Weir that the answer is incomplete.
      */
     @Test
-    void with_enable_truncate_weir_finds_all_instances_through_a_dns_forwarder_limited_to_512_bytes() {
+    void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {
         Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
         Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
         add(consul, 0, 5);

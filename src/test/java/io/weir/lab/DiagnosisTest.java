@@ -348,7 +348,7 @@ class DiagnosisTest extends TraceCases {
 
     @Test
     @Order(11)
-    void silent_sni_and_proxy_protocol_targets_raise_an_alarm_until_a_connection_succeeds()
+    void a_silent_target_raises_an_alarm_with_sni_or_proxy_protocol_until_a_connection_succeeds()
             throws IOException {
         Host server = site.serverHost(1);
         Tenant.start(server, "web1", 101);

@@ -240,7 +240,10 @@ abstract class DirectReturnCases {
                 .toList();
     }
 
-    /** Returns the health of each proxy's first target, by proxy name. A value is the status followed by the JSON. */
+    /**
+     * Returns the health of each proxy's first target, by proxy name. Each value starts with the status, such as
+     * "unknown". The target's whole JSON object follows.
+     */
     private Map<String, String> health() {
         Map<String, String> health = new HashMap<>();
         new Console(office.balancer)

@@ -98,19 +98,20 @@ class DoctorSourceAddressTest {
         reject("ip saddr " + SOURCE + " tcp dport 80");
         assertThat(alarms()).singleElement().asString().contains("10.0.0.1:80 of web", BLOCKED);
 
-        // Passive FTP, for example, listens on a port of its range only on demand.
+        // The backend listens on none of these ports. That must raise no alarm, because a server such as passive FTP
+        // opens a port of its range only on demand.
         run(proxy.formatted(SOURCE, "[\"10000-10100\"]"), "");
         assertThat(alarms()).isEmpty();
     }
 
     @Test
-    void no_false_alarm_is_raised_if_the_source_address_listens_on_many_ports() {
+    void doctor_raises_no_false_alarm_if_a_listener_occupies_a_large_port_range() {
         run(proxy("web", ":port \"30000-65535\"", "10.0.0.80"), "");
         assertThat(alarms()).isEmpty();
     }
 
     @Test
-    void doctor_connects_from_a_port_that_no_listener_on_the_source_address_uses() {
+    void doctor_avoids_the_listener_ports_when_it_picks_its_source_port() {
         reject("ip saddr 10.0.0.80");
         run(proxy("web", ":port \"32768-46000\"", "10.0.0.80"), "");
         assertThat(alarms()).singleElement().asString().contains("not from the source address 10.0.0.80");

@@ -159,7 +159,7 @@ class ExamplesTest {
         assertThat(answers(1)).hasSize(1);
     }
 
-    /** The numbers disappear when their proxy is removed. */
+    /** Also checks that a proxy's ClientHello counts disappear when the proxy is removed. */
     @Test
     @Order(3)
     void metrics_and_status_show_the_number_of_client_hellos() throws Exception {
@@ -284,7 +284,7 @@ class ExamplesTest {
 
     @Test
     @Order(10)
-    void broadcasting_the_health_of_a_target_also_changes_it_on_the_sending_node() {
+    void a_node_that_broadcasts_a_health_status_also_applies_that_status_locally() {
         ClusterExample.print(lb);
         assertThat(lb.cluster().present()).containsExactly(new NodeId("lb-1"));
         assertThat(ClusterExample.synchronise(lb).isComplete()).isTrue();

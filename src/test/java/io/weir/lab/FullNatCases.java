@@ -90,7 +90,7 @@ abstract class FullNatCases {
         assertSeen(office.client, BY_SPARE, "far", Office.SPARE);
     }
 
-    /** In contrast, a server that runs directly on the load balancer's host sees the client's address. */
+    /** A server that runs directly on the load balancer's host, outside a container, sees the client's address. */
     @Test
     void a_container_sees_its_gateway_as_the_source_address() throws IOException {
         assertSeen(office.client, TO_CONTAINER, "container", Office.CONTAINERS_GATEWAY);

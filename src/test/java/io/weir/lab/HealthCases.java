@@ -29,10 +29,11 @@ abstract class HealthCases {
                 + "}";
     }
 
-    /** When the server is back, it regains its weight in steps. */
+    /** Also checks that the server regains its weight in steps after it is restarted. */
     @Test
     void a_killed_server_gets_no_connections_once_its_health_checks_fail() {
-        // The test must see every step, so a step must last longer than a stall of a busy machine.
+        // A recovering server regains its weight in steps, and the test must observe each step. Make each step last 3
+        // s, so that a stall on a busy machine cannot hide one.
         ControlSite control =
                 shared.withNewService(2, "", settings("").replace(":recovery-step-sec 1", ":recovery-step-sec 3"));
         Console console = control.console();
@@ -66,7 +67,7 @@ abstract class HealthCases {
                 (last[0] - killed) / 1_000_000, INTERVAL_MS * THRESHOLD + TIMEOUT_MS + 50, steps);
     }
 
-    /** A drained target still gets none. */
+    /** Also checks that a drained target gets no connections, even if no target is healthy. */
     @Test
     void unhealthy_targets_get_connections_if_no_target_is_healthy() {
         ControlSite control = shared.withNewService(2, "", settings(""));
@@ -114,7 +115,7 @@ abstract class HealthCases {
         Proof.say("an nginx was left alone for HTTP 500, while it hung, and when it was killed");
     }
 
-    /** The problem is cleared once a connection succeeds. */
+    /** Also checks that the node stops reporting the problem once a connection succeeds. */
     @Test
     void a_problem_is_reported_if_a_healthy_server_has_no_route_to_the_clients() {
         ControlSite control = shared.withNewService(1, ":health-check {}", ":syn-timeout-sec 1");

@@ -266,8 +266,9 @@ final class ImportComparison {
     }
 
     /**
-     * Whether the test generated this server name by putting two labels, "b.a.", before a configured name. A wildcard
-     * in Weir matches only one label, so Weir may route such a name differently from HAProxy or nginx.
+     * Whether the test generated this server name by adding "b.a." to a configured name, as in "b.a.example.com". Weir
+     * may route such a name differently from HAProxy or nginx, because in Weir "*.example.com" matches only one extra
+     * label.
      */
     private boolean isLonger(String name) {
         return name.startsWith("b.a.") && !network.serverNames.contains(name);

@@ -40,8 +40,8 @@ class LocalClientsTest {
     private static DetachCheck detach;
 
     /**
-     * The source port of the next UDP client. Ports are not reused, because Weir refuses two flows from one client port
-     * that reach the same target through different listeners.
+     * The source port of the next UDP client. Each client gets a new port. With a reused port, two flows could reach
+     * the same target through different listeners, and Weir would refuse the second flow.
      */
     private static int nextUdpPort = 40_000;
 
@@ -50,8 +50,9 @@ class LocalClientsTest {
         office = new Office(XdpMode.NATIVE);
         detach = new DetachCheck(office.balancer, office.weir, "eth0");
         Backend.start(office.far, "far", SERVED);
-        // Bind one socket to each address. With a wildcard UDP socket, the kernel would choose each reply's source
-        // address. For a client on the same host, it would choose the client's address instead of the server's.
+        // Bind one socket to each address, so that each reply comes from the server's address. With a wildcard UDP
+        // socket, the kernel would choose the reply's source address. For a client on the same host, the kernel would
+        // pick the client's own address.
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
@@ -220,8 +221,8 @@ class LocalClientsTest {
     }
 
     /**
-     * With 10.78.0.1/24 on lo, Linux treats the whole subnet as local, including 10.78.0.2. The proxy does not set
-     * :local-clients, so Weir must not intercept connections to 10.78.0.2.
+     * With 10.78.0.1/24 on lo, Linux treats the whole subnet as local, including 10.78.0.2. Weir must still not
+     * intercept connections to 10.78.0.2:80, because the proxy on port 80 does not set :local-clients.
      */
     @Test
     @Order(12)
@@ -229,7 +230,7 @@ class LocalClientsTest {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
-        // In native XDP mode, Weir listens on lo only if some proxy has :local-clients. The second proxy has it.
+        // In native XDP mode, Weir listens on lo only if some proxy has :local-clients. So add such a proxy on port 81.
         office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
         assertServed(Office.BALANCER, 80, "far");
         try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {

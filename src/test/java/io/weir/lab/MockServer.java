@@ -207,11 +207,11 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Returns the server's replies for a health check that consists of send and expect steps. There is one reply for
-     * each step that expects one.
+     * Returns the server's replies for a health check that consists of send and expect steps. Each step with an
+     * "expect" gets one reply.
      *
-     * <p>The server does not wait separately for a step that only sends. The checker sends the next step at once, so
-     * the data of both steps may arrive in one read.
+     * <p>A step that only sends is skipped, so the server does not wait for its data separately. The checker sends the
+     * next step at once, so the data of both steps may arrive in one read.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()

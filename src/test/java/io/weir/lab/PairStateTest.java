@@ -36,9 +36,12 @@ class PairStateTest {
     private static final int LIMIT = 6;
 
     /**
-     * A placeholder target that no test connects to. Its port must differ from those of the real servers. The data path
-     * inspects replies only if they come from the port of a registered target. If the placeholder registered a real
-     * server's port, a test could pass even though that server was never registered.
+     * A placeholder target that no test connects to. Its port must differ from the ports of the real servers, or it
+     * could hide a bug.
+     *
+     * <p>The data path inspects a reply only if some target in its maps has the reply's source port. Suppose that Weir
+     * fails to add a real server to the maps. If the placeholder had the same port, the data path would still inspect
+     * that server's replies, and the test could pass.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 

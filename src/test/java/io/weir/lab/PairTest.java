@@ -65,8 +65,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending traffic until the first node has handed all its flows over to the second node. It hands a
-            // flow over once the second node has seen a packet at least two seconds later than the first node did.
+            // Keep sending traffic until node 1 has handed all its flows over to node 2. Each node knows when it last
+            // saw a packet of a flow. Node 1 gives the flow up once node 2's time is at least two seconds later.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();

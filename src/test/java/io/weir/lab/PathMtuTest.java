@@ -209,9 +209,10 @@ class PathMtuTest {
     }
 
     /**
-     * Sets the MTU of the link under test. The data path caches the MTU of the load balancer's server-side link, so for
-     * that link this method waits until the cache is refreshed. With a stale MTU, a whole transfer could succeed
-     * without an ICMP error, because a veth passes GSO packets of any size.
+     * Sets the MTU of the link under test.
+     *
+     * <p>If this is the load balancer's server-side link, also waits until the data path has refreshed its cached MTU.
+     * Otherwise a whole transfer could succeed without an ICMP error, because a veth passes GSO packets of any size.
      */
     private void setMtu(int bytes) {
         narrow.mtu(bytes);

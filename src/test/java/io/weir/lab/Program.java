@@ -24,8 +24,9 @@ public final class Program implements AutoCloseable {
     private Program(String what, Process process, boolean keepsOutput) {
         this.what = what;
         this.process = process;
-        // Use platform threads: a virtual thread that reads a pipe blocks its carrier thread, so two idle nodes could
-        // starve the lab's servers.
+        // Use platform threads, because a virtual thread blocks its carrier thread while it reads a pipe. The readers
+        // of two idle nodes could block all carrier threads. The test's servers, which use virtual threads, would then
+        // stop answering.
         Thread reader = Thread.ofPlatform().daemon().start(() -> read(process.getErrorStream(), errors));
         this.readers = keepsOutput
                 ? List.of(reader, Thread.ofPlatform().daemon().start(() -> read(process.getInputStream(), output)))

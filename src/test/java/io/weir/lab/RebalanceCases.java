@@ -61,9 +61,9 @@ abstract class RebalanceCases {
     }
 
     /**
-     * Each server's final number of connections may be off by 5 %, because a client that was reset may reconnect to one
-     * of the two old servers. That is rare: during a rebalance, the old servers have only 2 of the 4,099 slots in the
-     * lookup table. The probability that more than 5 % of the reset clients return to an old server is below 1e-10.
+     * The test allows each server's final number of connections to be off by 5 %. The reason is that a reset client may
+     * reconnect to one of the two old servers instead of the new one. That is rare: during a rebalance, the old servers
+     * have only 2 of the 4,099 slots in the lookup table. The chance of exceeding the 5 % is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

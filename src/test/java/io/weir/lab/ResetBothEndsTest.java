@@ -78,7 +78,7 @@ class ResetBothEndsTest {
                         .formatted(proxies, weir.pins(), xdpMode));
     }
 
-    /** Afterwards, a target that was at its connection limit accepts a new connection. */
+    /** Also checks that a target at its connection limit accepts a new connection after the reset. */
     @ParameterizedTest
     @ValueSource(strings = {"generic", "tc"})
     @Order(1)
@@ -157,7 +157,7 @@ class ResetBothEndsTest {
     /** Runs last, because it disconnects the client. */
     @Test
     @Order(3)
-    void resetting_an_idle_connection_closes_every_end_that_is_still_reachable() throws IOException {
+    void ending_a_connection_resets_both_ends_or_only_the_server_if_the_client_is_gone() throws IOException {
         configure(PROXIES, "auto");
         Console console = new Console(balancer);
 

@@ -111,7 +111,7 @@ class RestartTest {
 
     @Test
     @Order(5)
-    void an_unavailable_target_stays_unused_when_the_node_starts_again_after_weir_detach() {
+    void a_node_that_starts_after_the_detach_command_does_not_use_unavailable_targets() {
         startNode("generic");
 
         assertThat(control.ask(50)).containsOnlyKeys("web1");

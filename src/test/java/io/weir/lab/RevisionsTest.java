@@ -120,7 +120,8 @@ class RevisionsTest {
 
     @Test
     @Order(4)
-    void only_the_VRRP_master_holds_a_new_VIP_after_the_vips_script_runs() {
+    void a_new_VIP_is_added_on_the_VRRP_master_and_removed_on_a_backup() {
+        // The script "weir-vips" does this. It treats the host that has 192.0.2.80 as the master.
         assertThat(apply(
                         PROXIES.replace("21:80", "22:80")
                                 .replace(
@@ -242,7 +243,7 @@ class RevisionsTest {
 
     @Test
     @Order(9)
-    void an_automatic_rollback_succeeds_even_if_a_restored_host_name_no_longer_resolves() throws IOException {
+    void an_automatic_rollback_can_restore_a_target_whose_host_name_no_longer_resolves() throws IOException {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 gone.test\n");
         assertThat(apply(PROXIES.replace("192.0.2.21:80", "gone.test:80"), "")).contains("active on 2 nodes");
         Files.writeString(lab.file("hosts"), hostsFile);
@@ -297,7 +298,8 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void without_revisions_an_api_change_raises_alerts_that_the_config_is_unsaved_and_differs() {
+    void an_api_change_raises_alerts_on_both_nodes_if_revisions_are_disabled() {
+        // lb-1 reports that its change is unsaved. lb-2 reports that the two configurations differ.
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

@@ -95,8 +95,8 @@ abstract class ScrapeCases {
         Proof.say("%d scrapes while servers answered %s", scrapes.get() - SCRAPES, answers);
         for (int server = 1; server <= 2; server++) {
             assertThat(opened(after, server)).isEqualTo((double) answers.getOrDefault(Site.name(server), 0));
-            // Each connection sends at least 4 packets: SYN, ACK, the request, and FIN or RST. It also receives an
-            // answer that contains the server's name.
+            // These are lower bounds. Each client sends at least 4 packets: SYN, ACK, the request, and FIN or RST. It
+            // receives more than 40 bytes, the size of minimal IP and TCP headers.
             assertThat(after.value("lb_packets_total", directed(server, "forward")))
                     .isGreaterThanOrEqualTo(4 * opened(after, server));
             assertThat(after.value("lb_bytes_total", directed(server, "reverse")))

@@ -47,7 +47,7 @@ class SetupLabTest {
         lab.close();
     }
 
-    /** An import is {@code weir setup --from}. The source address is not the one given with {@code --peer}. */
+    /** Runs {@code weir setup --from}. The peer has the source address on eth1; {@code --peer} names its eth0. */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
     void an_import_refuses_a_source_address_that_belongs_to_the_peer(String source) {
@@ -56,9 +56,9 @@ class SetupLabTest {
         assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
     }
 
-    /** An import is {@code weir setup --from}. The source address belongs to the peer. */
+    /** Runs {@code weir setup --from}. It prints a warning instead of refusing the address. */
     @Test
-    void an_import_only_warns_about_a_taken_source_address_if_the_peer_runs_weir() throws IOException {
+    void an_import_accepts_a_source_address_of_a_peer_that_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.End end = setup(from, "10.0.0.252");
             assertThat(end.status()).isZero();

@@ -165,8 +165,8 @@ abstract class SniFaultCases {
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.verdict("syn_answered") - answeredBefore - handshakes;
-            // Check that the flood was large enough: if Weir stored each SYN in its table of pending ClientHellos, the
-            // table would have overflowed. Even a slow machine sends one batch of SYNs, which is enough.
+            // Weir must not store the flood's SYNs in its table of pending ClientHellos. To prove that, the flood must
+            // have more SYNs than the table can hold. One batch of SYNs is enough, even on a slow machine.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",

@@ -49,10 +49,11 @@ abstract class TraceCases {
         assertThat(trace.finish()).hasSize(6).allMatch(line -> line.contains("10.80.2.2:80"));
     }
 
+    /** Also checks that Wireshark can read the trace's pcap file. */
     @ParameterizedTest
     @ValueSource(strings = {"tc", "generic", "native"})
     @Order(21)
-    void trace_shows_each_packet_before_and_after_translation_in_a_file_that_wireshark_reads(String mode)
+    void a_trace_shows_each_packet_before_and_after_translation(String mode)
             throws IOException {
         weir.write(configurationFor(mode));
         console.post("reload", "");

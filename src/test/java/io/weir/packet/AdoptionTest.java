@@ -99,7 +99,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void an_ended_sni_connection_does_not_block_migrating_a_new_one_from_its_port() {
+    void an_sni_connection_is_migrated_even_if_an_ended_connection_has_the_same_client_port() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);

@@ -102,7 +102,8 @@ final class CrossFamilyFeatureRows {
     }
 
     /**
-     * Opens a connection, and checks that the target's first segment after the handshake starts with the PROXY header.
+     * Opens a connection. Checks that the first segment sent to the target after the handshake starts with the PROXY
+     * header.
      *
      * @param data the payload of the client's first segment
      * @param combined the payload expected after the PROXY header: {@code data} if it fits, and otherwise nothing

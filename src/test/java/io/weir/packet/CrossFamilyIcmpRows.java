@@ -219,8 +219,8 @@ final class CrossFamilyIcmpRows {
     }
 
     /**
-     * Sends an ICMP error that {@link #tooBig} has built. Expects the other end of the connection to receive a
-     * translated error that quotes {@code original}.
+     * Sends {@code error}, which must come from {@link #tooBig}. Asserts that the other end of the connection receives
+     * the translated error, with {@code original} as the quoted packet.
      */
     static void passes(End end, Packet error, Packet original, int quoted) {
         Header header = end.family() == Family.V4 ? new Header(2, 0, 1320) : new Header(3, 4, 1280);

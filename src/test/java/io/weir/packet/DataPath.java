@@ -110,8 +110,8 @@ public final class DataPath implements AutoCloseable {
     /**
      * Changes the connection limit without reloading the BPF programs. Takes effect at the next {@link #install}.
      *
-     * @param limit the new limit, which must fit in the tables. The tables were sized for the initial limit, but for at
-     *     least {@link Row#ROOMY} connections
+     * @param limit the new limit, which must fit in the tables. Their capacity is the initial limit or
+     *     {@link Row#ROOMY}, whichever is larger
      */
     public void resize(int limit) {
         if (limit != room) {
@@ -222,7 +222,11 @@ public final class DataPath implements AutoCloseable {
         return run(hook, side, frame, 0);
     }
 
-    /** Runs the data path on a frame. {@code segment} is the GSO segment size, or 0. Only TC programs see it. */
+    /**
+     * Runs the data path on a frame.
+     *
+     * @param segment the GSO segment size, or 0. Only TC programs see this size
+     */
     public Outcome run(Hook hook, Side side, byte[] frame, int segment) {
         Counters before = last == null ? counters() : last;
         Passage passage = pass(hook, side, frame, segment);

@@ -127,8 +127,8 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /**
-     * Returns the number of this node's flows that have completed their handshake, as stored in the expiry timer's BPF
-     * map.
+     * Returns how many of this node's flows have completed their handshake. The count is read from the expiry timer's
+     * BPF map.
      */
     public long flowCount() {
         try (Arena arena = Arena.ofConfined()) {

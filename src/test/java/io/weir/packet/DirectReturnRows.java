@@ -150,8 +150,8 @@ final class DirectReturnRows {
                         }),
                 row(way, "unverified connections get half of the table, and leave the rest to other modes", direct -> {
                             Story story = direct.story();
-                            // Simulate a flow table with room for four flows. Such a table counts as nearly full at
-                            // three flows (the high watermark).
+                            // Simulate a flow table with room for four flows. Its high watermark (the "nearly full"
+                            // level) is then 3.
                             story.node(setup -> setup.withHighWatermark(3));
                             direct.connects(CLIENT, TARGET);
                             direct.connects(OTHER_CLIENT, TARGET);

@@ -175,9 +175,9 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // ending(TARGET) expects that the target has one active flow less. This SYN does not cause that change: the
-            // expiry timer did, when it found CLIENT's flow idle. But the check covers all counter changes since the
-            // previous packet.
+            // The expiry timer has just found CLIENT's flow idle, and has lowered the target's count of active flows.
+            // The next line checks all counter changes since the previous packet. So it needs ending(TARGET), although
+            // the SYN itself ends no flow.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));

@@ -154,7 +154,7 @@ class HelloTest extends SurroundedTest {
 
     @Test
     void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
-        // The flood must not allocate any state either.
+        // The test also checks that the flood creates no half-open flows and no waiting connections.
         times(1, random -> {
             Caller established = new Caller(story);
             Caller waiting = established.next();

@@ -156,7 +156,8 @@ final class Hellos {
     /** Simulates that days have passed since a target last declined SACK, by moving that timestamp into the past. */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
-        // Tests use a million jiffies per second, so one day overflows 32 bits. Truncate it as the data path does.
+        // Tests use a million jiffies per second, so the number of jiffies in a day does not fit into 32 bits. Keep
+        // only the low 32 bits, as the data path does.
         long day = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
         BpfMap map = objects.map(MapShape.TARGET_OPTIONS);
         try (Arena arena = Arena.ofConfined()) {

@@ -59,7 +59,9 @@ class IdleResetTest extends SurroundedTest {
             story.pool(resetting(TIMEOUT));
             story.handshake();
             story.later(0.9);
-            story.asks(story.tcp(CLIENT, VIP, ACK)); // the flow's last-seen time is updated only once a second
+            // This packet does not update the flow's last-seen time, which changes at most once a second. The
+            // connection must still get its full timeout after the packet.
+            story.asks(story.tcp(CLIENT, VIP, ACK));
             expireAfter(story, TIMEOUT - 0.1);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
 
@@ -97,7 +99,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void idle_resets_affect_only_tcp_connections_of_proxies_that_enable_them() {
+    void only_tcp_connections_of_a_proxy_with_the_idle_reset_option_are_reset() {
         run(Family.V4, story -> {
             story.node(setup -> setup.with(Setup.vip(OTHER_VIP, Family.V4, Setup.OTHER_PROXY, Setup.GROUP)));
             story.pool(resetting(TIMEOUT));

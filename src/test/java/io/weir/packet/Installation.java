@@ -315,7 +315,7 @@ final class Installation implements AutoCloseable {
         }
     }
 
-    /** Writes the enum port_bit flags of each listener port. */
+    /** Writes the flags ({@code enum port_bit}) that show which ports are used by listeners or targets. */
     private void ports(Setup setup, Arena arena) {
         Map<Integer, Integer> bits = new HashMap<>();
         for (Setup.Listener listener : setup.listeners()) {

@@ -73,7 +73,7 @@ final class LateReplicaRows {
 
     /**
      * Returns the test cases for a packet of an unknown connection, on a node with a peer and on a node without one.
-     * The listener must be of a kind that cannot take over a connection whose SYN it did not see.
+     * Use this only for listeners that must see a connection's SYN in order to forward the connection.
      */
     private static List<Row> withAndWithoutPeer(String listener, Consumer<Story> configure) {
         return List.of(
@@ -126,13 +126,13 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and sets the age of all entries in the map "failure_marks".
+     * Enables replication, and simulates earlier packets of unknown connections.
      *
      * <p>When a packet of an unknown connection arrives, the data path waits one second for a peer to replicate that
-     * connection. The data path records the start of the wait in a free entry of "failure_marks".
+     * connection. The start of the wait is recorded in a free entry of the map "failure_marks". An entry becomes free
+     * again after one second.
      *
-     * @param ageSeconds the age of the entries. An entry becomes free after one second, so pass 0 to simulate a full
-     *     map
+     * @param ageSeconds the age to give all entries of that map. Pass 0 to simulate a full map
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

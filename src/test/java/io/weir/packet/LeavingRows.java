@@ -178,10 +178,10 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK. So the client probably uses this port for another
-                            // connection to TARGET that bypasses the VIP, and the two connections would collide. A
-                            // retransmitted SYN therefore goes to another target if there is one. If not, it tries
-                            // TARGET again, because the other connection may have ended.
+                            // TARGET sent data instead of a SYN-ACK. So this client port probably already has a
+                            // connection to TARGET that bypasses the VIP. The new connection would collide with it.
+                            // The first retransmitted SYN still goes to TARGET: there is no other target, and the
+                            // direct connection may have ended. The second goes to the newly added OTHER_TARGET.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

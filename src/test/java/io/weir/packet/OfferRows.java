@@ -15,8 +15,8 @@ import java.util.Map;
 final class OfferRows {
 
     /**
-     * The TCP options in the SYN-ACK of a Linux server that uses SYN cookies. If the SYN had no timestamps, that
-     * SYN-ACK has only the MSS option.
+     * The TCP options of a SYN-ACK that has only the MSS option. A Linux server sends such a SYN-ACK when it uses SYN
+     * cookies and the SYN had no timestamps.
      */
     private static final SynOptions BY_COOKIE = new SynOptions(1460, false, ABSENT);
 

@@ -51,7 +51,7 @@ public final class PeerFlows {
         return flow.proxy().equals(Setup.OTHER_PROXY_NAME) ? Setup.OTHER_PROXY : Setup.PROXY;
     }
 
-    /** Returns a copy of the flow whose last packet arrived the given time ago. */
+    /** Returns a copy of the flow, with the time since its last packet set to {@code idle}. */
     public static FlowRecord idle(FlowRecord flow, Duration idle) {
         return new FlowRecord(
                 flow.protocol(),

@@ -23,9 +23,9 @@ import java.util.Set;
  * @param events whether flows are reported to user space
  * @param totals whether packets and bytes are counted per flow
  * @param buckets the number of flow table buckets in use
- * @param highWatermark the flow count at which the table is nearly full and starts to save space. New UDP flows then
- *     stay half-open, so that they can be evicted. If there are this many TCP flows, a flow also expires early after
- *     its client's RST
+ * @param highWatermark the number of flows at which the table counts as nearly full. From then on, new UDP flows stay
+ *     half-open, so that they can be evicted. If the TCP flows alone reach this number, a client's RST also makes its
+ *     flow expire early
  * @param full the maximum number of flows, not counting half-open ones
  * @param limits the rate limits for new connections
  * @param withheld the targets that accept no new connections. Each maps to true if it still serves its existing UDP
@@ -50,9 +50,9 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * The number of jiffies that the data path treats as one second in tests. A real kernel counts at most 1,000
-     * jiffies per second, so a 1-second timeout lasts at least 1,000 real seconds. Nothing therefore times out by
-     * accident, and tests age flows explicitly.
+     * The number of jiffies that the data path treats as one second in tests. The kernel really counts at most 1,000
+     * jiffies per second, so the data path's clock runs at least 1,000 times too slowly. As a result, no flow times out
+     * by accident. A test that needs a timeout must age its flows explicitly.
      */
     public static final int HZ = 1_000_000;
 
@@ -398,8 +398,10 @@ public record Setup(
     }
 
     /**
-     * Returns targets of one group and address family. If {@code taking} is true, these are the targets that accept new
-     * connections. Otherwise they are the targets that only keep their existing UDP flows.
+     * Returns targets of one group and address family.
+     *
+     * @param taking true for the targets that accept new connections; false for the targets that accept none, but still
+     *     serve their existing UDP flows
      */
     public List<Integer> members(Slice slice, boolean taking) {
         List<Integer> table = slots.getOrDefault(slice, List.of());

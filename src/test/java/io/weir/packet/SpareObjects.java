@@ -73,8 +73,7 @@ final class SpareObjects {
                         indices.length);
             }
         } else if (entries == 1) {
-            // This is a program array or a map of maps. Its only key is the array index 0, which still exists after a
-            // deletion. deleteAll() would therefore loop forever, so delete the entry just once.
+            // This is a program array or a map of maps. Its only entry has the key 0, so delete that entry directly.
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));
             }

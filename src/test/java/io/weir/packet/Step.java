@@ -243,8 +243,8 @@ public final class Step {
     }
 
     /**
-     * Returns the source address of the input frame. The address's offset is computed from the expected output packet,
-     * which works because the translation does not change any header length.
+     * Returns the source address of the input frame. The input frame has the same header lengths as the expected output
+     * packet. So {@code expected} is used to compute the address's offset.
      */
     private IpAddress arrivedFrom(Packet expected) {
         int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);

@@ -103,7 +103,7 @@ public final class Story {
         node(Tenants::added);
     }
 
-    /** Advances the time and runs the ClientHello timeout timer. Asserts that it generates exactly these packets. */
+    /** Advances the time and runs the timer of SNI routing. The timer must generate exactly the given packets. */
     void ticksAfter(double seconds, Packet... nudges) {
         later(seconds);
         path.hellos().tick();
@@ -148,7 +148,7 @@ public final class Story {
         return at(hook.forClients(), Side.CLIENTS, packet.frame());
     }
 
-    /** Sends a packet from a target. If TC egress is under test, the packet is on its way out to the clients. */
+    /** Sends a target's packet into the hook under test. At TC egress, it leaves by the client-side interface. */
     public Step target(Packet packet) {
         Side side = Arrays.stream(Role.values())
                 .filter(role -> role.isTarget() && role.address(family).equals(packet.source()))
@@ -171,8 +171,8 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        // SNI routing uses time-dependent SYN cookies, so any packet's TCP checksum can be zero by chance. XDP writes a
-        // zero checksum as 0xffff. Convert that to 0x0000, so that the frame equals the expected one.
+        // With SNI routing, the sequence numbers contain a SYN cookie, which depends on the time. So a TCP checksum can
+        // be zero by chance. XDP writes zero as 0xffff, but the expected frame has 0x0000. Convert to 0x0000.
         if (binds) {
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Test cases for ARP and neighbour discovery when two hosts claim the same IP address, as two VRRP masters do. This
- * host and the other host both have the address of OWN_TARGET.
+ * Test cases for ARP and neighbour discovery when two hosts claim the same IP address, as two VRRP masters do. The
+ * disputed address is this host's own address, {@link Role#OWN_TARGET}.
  */
 final class TwoMastersRows {
 

@@ -36,7 +36,8 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // A target's weight is the number of connections it lacks. With least connections, it keeps its normal weight.
+        // Normally, a target's temporary weight is the number of connections that it lacks. With the least-connections
+        // algorithm, a target that lacks connections keeps its normal weight (7) instead.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
@@ -51,7 +52,7 @@ class ImbalanceTest {
 
     @Test
     void every_target_keeps_at_least_one_lookup_table_slot_during_a_rebalance() {
-        // Without a slot, the data path would treat a target with weight 0 as out of service.
+        // Even a target with weight 0 needs a slot. The data path treats a target without slots as out of service.
         assertThat(Imbalance.slots(new int[] {0, 0, 333}, 4099)).containsExactly(1, 1, 4097);
     }
 

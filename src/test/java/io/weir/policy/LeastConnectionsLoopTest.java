@@ -60,7 +60,7 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * Returns the size of each swing of the first target's share of connections around its ideal share.
+     * The first target's share of connections may swing around its ideal share. Returns the size of each swing.
      *
      * @param distances the distance from the ideal share after each update, as logit(share) - logit(ideal share), where
      *     logit(p) = ln(p / (1 - p)). A new swing begins when the distance changes its sign and exceeds 0.1. Smaller
@@ -85,7 +85,8 @@ class LeastConnectionsLoopTest {
 
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
-        // Connections to the first target live eight times as long. That target settles at twice as many connections.
+        // Connections to the first target live eight times as long as those to the second. The first target ends up
+        // with twice as many open connections as the second.
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

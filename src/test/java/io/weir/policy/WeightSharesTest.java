@@ -17,7 +17,8 @@ class WeightSharesTest {
     private static final int GROUPS = 1000;
 
     @Test
-    void effective_and_configured_weights_have_the_same_sum_while_any_target_is_usable() {
+    void the_effective_weights_add_up_to_the_total_configured_weight() {
+        // If no target is usable, all effective weights are 0 instead.
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);

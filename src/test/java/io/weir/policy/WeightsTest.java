@@ -125,7 +125,7 @@ class WeightsTest {
     }
 
     @Test
-    void shares_of_the_maglev_table_equal_the_configured_weights_of_healthy_targets() {
+    void healthy_targets_share_the_maglev_table_according_to_their_configured_weights() {
         assertThat(Weights.effective(candidates("50 30-u 20"), WhenNoTarget.DROP))
                 .extracting(Effective::parts)
                 .containsExactly(50, 0, 20);
@@ -150,9 +150,20 @@ class WeightsTest {
     }
 
     /**
-     * Parses a candidate. Letters: d = drained, a = administratively down, n = no address, i = no interface, c =
-     * circuit open, u = unhealthy, h = half-open (percent), r = recovering (percent), f = least-connections factor, s =
-     * weight shared among this many addresses.
+     * Parses a candidate such as "30-u": a weight, optionally followed by a dash and these letters.
+     *
+     * <ul>
+     * <li>d: drained
+     * <li>a: administratively down
+     * <li>n: no address
+     * <li>i: no interface
+     * <li>c: circuit open
+     * <li>u: unhealthy
+     * <li>h25: circuit half open, at 25 % of the weight
+     * <li>r25: recovering, at 25 % of the weight
+     * <li>f2: least-connections factor 2
+     * <li>s3: the weight is shared among 3 addresses
+     * </ul>
      */
     private static Candidate candidate(String text) {
         String[] parts = text.split("-", 2);

@@ -151,7 +151,7 @@ class DatabaseChecksTest {
             """)
     void a_PostgreSQL_check_tolerates_harmless_notices_and_errors(
             String keys, String type, String state, boolean passes, String message) {
-        // For example, "access denied" (42501) is harmless if the check has no configured user or role.
+        // One harmless error is "access denied" (42501), provided that the check configures no user or role.
         try (FakeServer server = FakeServer.of((connection, _) -> {
             DataInputStream in = new DataInputStream(connection.getInputStream());
             in.skipNBytes(in.readInt() - 4);

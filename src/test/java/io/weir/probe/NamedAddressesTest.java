@@ -13,8 +13,10 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests which addresses of a host name are used after a series of DNS answers.
  *
  * <p>In the test table, each address is written as its last byte. For example, {@code 1 2, 2, -} means three answers:
- * addresses 1 and 2, then only address 2, then no address. An answer may normally omit some of the name's addresses. To
- * mark an answer as complete, the table starts it with the address 0.
+ * addresses 1 and 2, then only address 2, then no address.
+ *
+ * <p>A DNS answer may list only some of a name's addresses. An answer that starts with the address 0, such as
+ * {@code 0 2}, is special: the test treats it as a complete list.
  */
 class NamedAddressesTest {
 

@@ -65,7 +65,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void when_a_check_program_exits_normally_all_its_children_except_a_daemon_are_killed() throws Exception {
+    void a_normal_exit_of_the_check_program_kills_its_children_but_spares_a_daemon() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

@@ -72,7 +72,8 @@ class ProxyHeaderTest {
     }
 
     @Test
-    void a_target_inherits_the_proxy_protocol_setting_of_its_health_check_from_its_proxy() {
+    void a_health_check_inherits_the_proxy_protocol_setting() {
+        // The target's health check omits :proxy-protocol, so the value comes from the proxy's health check.
         HealthCheck check = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:port 80} :health-check {:proxy-protocol false}
                             :default-target {:ip "10.0.0.1" :port 8080 :health-check {:expected-codes [200]}}}]}

@@ -102,8 +102,8 @@ final class SimHost implements Host {
     }
 
     /**
-     * Cuts the link to a peer. With a probability of 50 %, this node is soon notified that the link is down. In either
-     * case, it declares the peer dead only later.
+     * Cuts the link to a peer. In half of the cases, chosen at random, this node soon learns that the link is down. It
+     * declares the peer dead only later, whether or not it has learned of the broken link.
      */
     void lose(NodeId peer) {
         Link link = links.get(peer);

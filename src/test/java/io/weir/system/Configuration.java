@@ -264,7 +264,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
                         // One target file lists several servers, but must appear in the configuration only once. So
-                        // only server 0 or 2 adds the file. Server 1 cannot, because SERVER_REMOVED omits that server.
+                        // only one server adds the file: server 2 in the source route, and otherwise server 0. Server 1
+                        // is unsuitable, because Version.SERVER_REMOVED omits it.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -144,7 +144,7 @@ enum Feature {
         NEWER_SITE,
         EVENT,
 
-        /** Like EVENT, but not supported by the previous release of Weir. */
+        /** An event during a scenario, such as a rebalance, that the previous release of Weir does not support. */
         NEWER_EVENT,
         /** A fault in a node's files or configuration revisions. */
         ACCIDENT,
@@ -152,7 +152,7 @@ enum Feature {
         FAMILY,
         OPTION,
         TRAFFIC,
-        /** Like OPTION, but not supported by the previous release of Weir. */
+        /** An option of a single service that the previous release of Weir does not support. */
         NEWER_OPTION;
 
         List<Feature> features() {

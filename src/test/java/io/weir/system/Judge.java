@@ -83,9 +83,9 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // With NO_ADDRESS, the listener accepts connections to any address of the node, including the VIP. Weir then
-        // normally uses the VIP as the NAT source address. But just after a failover, a node may not know yet that it
-        // holds the VIP. So also allow the nodes' own addresses as the source.
+        // Just after a failover, also accept the nodes' own addresses as the NAT source address. This concerns only
+        // listeners without a configured address (NO_ADDRESS). Such a listener normally uses the VIP as the source, but
+        // the node may not know yet that it holds the VIP.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -151,8 +151,8 @@ record Judge(History history) {
      * connection, unless the pool of targets has changed.
      *
      * <p>With BGP, several nodes are active, and replication between them takes up to {@code REPLICATION_SECONDS}.
-     * Suppose that a client opens connections A, B and C, in that order. If A began at most {@code REPLICATION_SECONDS}
-     * before B, then C may also reach A's server.
+     * Suppose that a client opens connection A, and then connection B within that time. B's node may not know A's
+     * server yet, and may choose another. The client's next connection may then reach either server.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -194,8 +194,8 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the two connections may have different targets. They may if the set of targets changed after {@code
-     * before} began, and before both connections had a target.
+     * Whether the two connections may have different targets. They may if the set of targets changed at a critical
+     * time. That time starts when the earlier connection begins, and ends when both connections have a target.
      *
      * <p>The earlier connection can get its target last. With SNI routing, a silent client gets a target only when the
      * wait for its TLS ClientHello times out.
@@ -206,7 +206,7 @@ record Judge(History history) {
                 .anyMatch(period -> period.to >= before.began && period.from <= lastServed);
     }
 
-    /** Whether the client must keep its server while a different server fails or recovers. */
+    /** Whether session persistence must keep this client on its server when another server fails or recovers. */
     static boolean staysWhenOthersFail(Connection one) {
         Service service = one.plan.service();
         return service.has(STORED_PERSISTENCE) && !service.has(BACKUP) && one.plan.kind() != Kind.UDP;

@@ -145,9 +145,10 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // The clients and the servers should use different masters. Both groups now use the second master, which
-            // announced the VIPs last. Make only one group send new ARP requests, so that it can switch masters. If
-            // both groups asked, they would get the same replies and again use the same master.
+            // The goal is that the clients send to one master and the servers to the other. At this point, all hosts
+            // send to the second master, because it announced the VIPs last. So make either the clients' side or the
+            // servers repeat their ARP requests, which lets them switch masters. If both sides did, they would get the
+            // same replies and pick the same master again.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

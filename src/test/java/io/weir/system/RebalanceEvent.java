@@ -24,19 +24,19 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A test event that spreads each service's connections unevenly over its servers, and then requests a rebalance. Each
- * connection that a node reports as reset must end at both the client and the server. The rebalance must not break any
- * other connection, and must end with each server at its share of the connections.
+ * A test event that spreads each service's connections unevenly over its servers, and then requests a rebalance. If a
+ * node reports that it has reset a connection, both the client and the server must see that connection end. No other
+ * connection may break. Afterwards, each server must have its share of the connections.
  */
 final class RebalanceEvent {
 
-    /** How many long-lived connections this event adds per service. They fit within a target's connection limit. */
+    /** How many long-lived connections this event adds per service. The number is below a target's connection limit. */
     private static final int EXTRA = 24;
 
     /**
-     * The test closes all connections of one server. If the other servers keep at least this many connections per node,
-     * a rebalance must reset some of them. With fewer, Weir may consider the service balanced, because it tolerates a
-     * difference of one connection.
+     * The number of connections per node at which the test expects a rebalance to reset some connections. They are
+     * counted after the test has closed all connections of one server. With fewer connections, Weir may consider the
+     * service balanced, because it tolerates a difference of one connection.
      */
     private static final int ENOUGH = 6;
 

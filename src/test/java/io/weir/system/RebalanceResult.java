@@ -70,7 +70,10 @@ record RebalanceResult(Configuration configuration, Service service, String prox
                                 <= target.path("planned").asInt());
     }
 
-    /** Whether each server's reported count in {@code field} is at least its number of {@code connections}. */
+    /**
+     * Whether the report has counted all of {@code connections}. For each server, the report's {@code field} must be at
+     * least the number of these connections that go to that server.
+     */
     private boolean includes(List<Connection> connections, String field) {
         return Service.SERVERS.stream()
                 .allMatch(server -> sum(targets().filter(target -> server(target) == server), field)

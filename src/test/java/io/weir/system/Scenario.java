@@ -66,8 +66,8 @@ record Scenario(
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Options declared after SOURCE_NETWORKS do not consume numbers from the shared random generator. Adding a
-            // new option to the enum therefore does not change the other choices that a seed produces.
+            // Adding an option to the enum Feature must not change the other choices that a seed produces. So each new
+            // option gets its own random generator. Only the options up to SOURCE_NETWORKS use the shared one.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -80,8 +80,8 @@ record Scenario(
 
     /**
      * Inserts random "accidents" between the events. An accident is a fault in a file or in a revision (a version of
-     * the cluster's shared configuration). Only a few scenarios use revisions. To make up for that, each of them gets
-     * more accidents.
+     * the cluster's shared configuration). Scenarios with revisions are rare, so they get more accidents than other
+     * scenarios.
      *
      * <p>Accidents have their own random generator and never add other features. Inserting them therefore does not
      * change the rest of the scenario.

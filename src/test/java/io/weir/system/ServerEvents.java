@@ -73,8 +73,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // Retries never go to a backup on standby, so a retry needs two primary servers. Server 0 is always a primary.
-        // Backups have the highest numbers, so it is enough to check server 1.
+        // A retry needs a second primary server, because retries never go to a backup on standby. Primaries are
+        // numbered before backups, starting at 0. So there is a second primary if server 1 is not a backup.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

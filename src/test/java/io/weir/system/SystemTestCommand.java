@@ -102,7 +102,7 @@ public final class SystemTestCommand implements Callable<Integer> {
         if (shrink.orElse(0) < 0) {
             return Optional.of("--shrink must be 0 or more, not " + shrink.orElseThrow());
         }
-        // If the other checkout were not built, every scenario would fail, which would look like a bug in that version.
+        // Refuse a checkout that is not built. All its scenarios would fail, as if that version had a bug.
         if (against.isPresent() && !Files.exists(against.get().resolve("target/java.options"))) {
             return Optional.of("--against: " + against.get() + " is not a built checkout; run ./weir build there");
         }

@@ -144,8 +144,8 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Waits until every node has server 1 in all its routes again. {@link #changeAround} removes that server
-     * temporarily.
+     * {@link #changeAround} temporarily removes server 1 from the target files. This method waits until all nodes list
+     * that server as a target again, in every route.
      */
     void awaitComplete() {
         for (Service service : services()) {

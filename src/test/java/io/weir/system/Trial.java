@@ -72,9 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while. No connection may fail during this time. However, failures are excused during the
-     * last {@code History.LEAD_SECONDS} before a disruptive event. A shorter wait than that would therefore check
-     * nothing.
+     * Lets traffic run for a while, to check that no connection fails. The wait must be longer than
+     * {@code History.LEAD_SECONDS}, because the test excuses failures for that long before each disruptive event.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());

@@ -56,7 +56,8 @@ final class Violation extends RuntimeException {
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Read the clock first, so that the last poll always starts after the deadline.
+                // Read the clock before polling. That way, the wait fails only if a poll that began after the deadline
+                // still finds a problem.
                 boolean isLast = System.nanoTime() > deadline;
                 Optional<String> found = problem.get();
                 if (found.isEmpty()) {

@@ -98,7 +98,8 @@ public final class BackgroundProcess implements AutoCloseable {
     }
 
     /**
-     * Waits for an output line and returns it. Fails with the whole output if the process ends or the line does not come in time.
+     * Waits for a matching output line and returns it. Fails if the process exits first, or after a timeout. The error
+     * message contains the whole output.
      */
     public String await(Predicate<String> line) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);

@@ -101,7 +101,8 @@ public final class BpfElf {
             Instruction one = code.get(index);
             int at = function.start() + index * INSTRUCTION_BYTES;
             if (one.opcode() == CALL && one.source() == PSEUDO_CALL) {
-                // If the call has no ELF relocation, its immediate is an offset from the call instruction.
+                // The call's immediate is an offset from a base. The base is the symbol of the call's ELF relocation.
+                // Without a relocation, the base is the call instruction itself.
                 Symbol base = relocation(function.section(), at).orElse(new Symbol("", 0, function.section(), at, 0));
                 callees.add(functionAt(base.section(), base.value() + (one.immediate() + 1) * INSTRUCTION_BYTES));
             } else if (one.opcode() == LOAD_WIDE) {

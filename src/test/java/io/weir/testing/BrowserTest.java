@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Marks tests that open pages in Chromium. They have the same requirements as {@link KernelTest}. They need root to
- * make sure that the browser's processes end when the test ends.
+ * Marks tests that open pages in Chromium. They have the same requirements as {@link KernelTest}. They need root
+ * because the browser runs in its own PID namespace, which ensures that its processes end with the test.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -19,7 +19,7 @@ public final class Namespaces implements AutoCloseable {
         this(prefix, "");
     }
 
-    /** @param instance makes the names unique if this process creates several objects with the same prefix */
+    /** @param instance an extra part of each namespace's name. It lets one process use the same prefix twice */
     public Namespaces(String prefix, String instance) {
         this.prefix = Leftovers.ownName(prefix) + "-" + instance;
     }

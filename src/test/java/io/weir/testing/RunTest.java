@@ -9,7 +9,7 @@ class RunTest {
 
     @Test
     void a_harmless_error_of_ip_link_is_removed_from_the_command_output() {
-        // "ip link" prints this error while another network namespace is still being created.
+        // While a network namespace is only half created, "ip link" prints "Peer netns reference is invalid".
         String output = Run.command("unshare", "--mount", "--net", "sh", "-ec", """
                 mount -t tmpfs none /run
                 ip netns add peer

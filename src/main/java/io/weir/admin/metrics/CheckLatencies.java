@@ -26,8 +26,8 @@ public final class CheckLatencies {
     }
 
     /**
-     * Discards the histograms of all targets that are not in {@code present}. A Prometheus scrape does this too, but a
-     * node may never be scraped.
+     * Discards the histograms of all targets that are not in {@code present}. Each Prometheus scrape also discards
+     * them. This method is needed so that they do not pile up on a node that is never scraped.
      */
     public void keep(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);

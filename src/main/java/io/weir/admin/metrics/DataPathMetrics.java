@@ -27,7 +27,7 @@ final class DataPathMetrics {
     void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily verdicts = page.counter(
                 "lb_verdicts_total", "Packets not forwarded normally, by verdict and reason.", "verdict", "reason");
-        // Every reason is published from the start, even with a count of 0.
+        // Publish a time series for every value of the label "reason", even if its count is still 0.
         counts.verdicts().forEach(of -> verdicts.add(of.packets(), of.verdict(), of.reason()));
         MetricFamily entries = page.gauge("lb_table_entries", "Entries in a data path table.", "table");
         MetricFamily capacity = page.gauge("lb_table_capacity", "Capacity of a data path table.", "table");

@@ -22,8 +22,8 @@ final class MonotonicCounts<K, S> {
     private static final int REMEMBERED = 16_384;
 
     /**
-     * Like {@link #REMEMBERED}, but for targets discovered from files or SRV records. These rarely return, so they have
-     * their own limit and cannot evict the counts of configured targets.
+     * Like {@link #REMEMBERED}, but for targets discovered from files or SRV records. Such targets are rarely added
+     * again. The separate limit keeps them from evicting the counts of configured targets.
      */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 

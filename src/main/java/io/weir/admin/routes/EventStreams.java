@@ -305,7 +305,7 @@ public final class EventStreams implements AutoCloseable {
             }
         }
 
-        /** The oldest changes, at most {@code limit}. Does not wait. */
+        /** Removes and returns up to {@code limit} changes, oldest first. Does not wait. */
         synchronized List<RouteChange> take(int limit) {
             collect();
             List<RouteChange> taken = new ArrayList<>();

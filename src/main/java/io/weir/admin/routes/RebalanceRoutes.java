@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 /**
  * HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request.
  *
- * <p>During a rebalance, new connections go to the underloaded targets. A caller may stop reading the response without
- * disconnecting. New connections then keep going to those targets until the request times out after 30 s.
+ * <p>If the caller stops reading the response but stays connected, the rebalance ends only when the request times out
+ * after 30 s. Until then, the rebalance keeps steering new connections to the underloaded targets.
  */
 record RebalanceRoutes(ManagedNode node, EventStreams events) {
 
@@ -63,8 +63,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();
         while (true) {
-            // Detect a disconnected client before resetting more connections. This takes an extra write, because the
-            // first write after a disconnect still succeeds.
+            // Do not reset more connections if the caller has disconnected. Only a failed write reveals a disconnect,
+            // and the first write after a disconnect still succeeds. So write one extra line before each step.
             EventStreams.send(out, ": alive\n\n");
             long began = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

@@ -24,10 +24,9 @@ public record RevisionRoutes(ManagedNode node) {
     private static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. A revision is
-     *     {@code lost} if it was discarded after a network partition and needs an operator's attention. It is
-     *     {@code aside} if it was discarded in this way but needs no attention, for example because an operator has
-     *     acknowledged the loss
+     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. The last two mean
+     *     that the revision was discarded after a network partition. A {@code lost} revision needs an operator's
+     *     attention. An {@code aside} revision does not, for example because an operator has acknowledged the loss
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}

@@ -58,8 +58,8 @@ final class ApiKeys {
             }
             return text;
         } catch (NoSuchFileException missing) {
-            // Omit the cause, because its message contains the path. The user may have configured the secret key
-            // itself as the path by mistake.
+            // Do not attach the caught exception, because its message contains the path. The path may be secret: the
+            // user may have entered the API key instead of a file name.
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);

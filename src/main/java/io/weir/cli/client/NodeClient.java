@@ -269,7 +269,7 @@ public final class NodeClient {
         return send(method, path, body, _ -> {});
     }
 
-    /** @param prefix receives the first bytes of the response before the rest has arrived */
+    /** Sends a request. The callback {@code prefix} gets the first bytes of the response as soon as they arrive. */
     private Response send(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
         return frozenNodes.await(
                 () -> exchange(method, path, body, prefix), this::probeTimesOut, () -> frozen(!method.equals("GET")));
@@ -388,7 +388,7 @@ public final class NodeClient {
                 .collect(Collectors.joining("/"));
     }
 
-    /** Appends the query parameters that have a value to a path. */
+    /** Appends a query string to a path. Parameters without a value are left out. */
     public static String path(String path, Map<String, Optional<String>> query) {
         String text = query.entrySet().stream()
                 .flatMap(field -> field.getValue().stream()

@@ -56,9 +56,9 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // ConfigurationSummary must print "no proxy" for a configuration without proxies, because the package's
-            // install script searches this output for those words. The script will not start the service with such a
-            // configuration while a data path is attached. That would remove the proxies that are serving traffic.
+            // The package's install script searches this output for the words "no proxy", so ConfigurationSummary must
+            // print them for a configuration without proxies. If the script finds them while a data path is attached,
+            // it does not start the service. Starting it would remove the proxies that are serving traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

@@ -124,7 +124,7 @@ final class RebalanceCommand extends NodeCommand {
             exitCode = view.status() == RebalanceStatus.BALANCED ? ExitCode.DONE : ExitCode.FAILED;
             return false;
         }
-        // One extra line reports that the node is waiting for the clients to reconnect.
+        // After the last reset, print one more progress line: "waiting for the clients to reconnect".
         long linesDue = view.clients().isEmpty() && view.reset() == view.planned()
                 ? PROGRESS_LINES + 1
                 : (long) PROGRESS_LINES * view.reset() / Math.max(1, view.planned());

@@ -46,10 +46,11 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API. Falls back to SIGHUP, which needs no credentials.
+     * Reloads through the admin API. If that fails, sends SIGHUP, which needs no credentials.
      *
-     * <p>The CLI reads its API key and certificate from the configuration file, which the user has just edited. The
-     * edit may have removed them, or replaced them with ones that the node does not know yet.
+     * <p>The fallback is needed because the CLI reads its API key and certificate from the configuration file. The user
+     * has just edited that file. The edit may have removed these credentials, or replaced them with ones that the node
+     * does not know yet.
      */
     private List<Change> reload() {
         try {

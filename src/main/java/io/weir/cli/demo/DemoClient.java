@@ -154,7 +154,10 @@ public final class DemoClient {
         }
     }
 
-    /** Returns the name of the server that answered. Fails unless the server saw the VIP as the source address. */
+    /**
+     * Returns the name of the server that answered. The demo uses full NAT, which replaces the client's address with
+     * the VIP. So this method fails if the server saw any other source address.
+     */
     private String serverName(String answer) throws IOException {
         String[] parts = answer.strip().split(" ");
         String vip = server.getAddress().getHostAddress();

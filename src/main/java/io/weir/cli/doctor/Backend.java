@@ -24,8 +24,9 @@ import java.util.stream.Stream;
  *
  * @param configured the address and port as configured, which identify the target in the admin API
  * @param endpoint the address and port to which {@code weir doctor} connects from this host's own address
- * @param forClients the address and port that get the clients' connections. Normally this equals {@code endpoint}. It
- *     differs only if the target has no configured port but its health check has one.
+ * @param forClients the address and port that get the clients' connections. Normally this equals {@code endpoint}. If
+ *     the target has no configured port, {@code forClients} has the listener's port, while {@code endpoint} prefers the
+ *     health check's port.
  */
 record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Proxy proxy) {
 

@@ -18,7 +18,7 @@ import java.util.List;
 
 /**
  * Checks that the nodes of a cluster reach each other and have the same keys. The check completes the same handshake as
- * a real node, so a successful check does not increase the peer's count of refused connections.
+ * a real node. Otherwise the peer would count each check as a refused connection.
  */
 public final class PeerChecks {
 

@@ -142,9 +142,8 @@ final class RouteChecks {
     }
 
     /**
-     * Whether the backend's reply arrived on an interface where Weir translates replies. Weir always translates them on
-     * the interface that leads to the backend. On any other interface, Weir translates them only if the proxy does not
-     * listen there.
+     * Whether the backend's reply arrived on an interface where Weir translates replies. There are two kinds of such
+     * interfaces: the one that leads to the backend, and any interface on which the proxy does not listen.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         return arrivedOn.contains(trial.via())

@@ -33,7 +33,7 @@ final class Sandbox {
         this.canSwitchUser = !user.isEmpty() && test(user, "-r", Path.of("/"));
     }
 
-    /** Returns the reason why the systemd service cannot read the file, or empty if none is found. */
+    /** Returns why the systemd service cannot read the file. Returns empty if no problem is found. */
     Optional<String> unreadable(Path named) {
         Path file = resolve(named);
         if (isProvided(file)) {
@@ -51,7 +51,7 @@ final class Sandbox {
                         .filter(_ -> isDenied("-r", file)));
     }
 
-    /** Returns the reason why the systemd service cannot create or write the file, or empty if none is found. */
+    /** Returns why the systemd service cannot create or write the file. Returns empty if no problem is found. */
     Optional<String> unwritable(Path named) {
         Path file = resolve(named);
         if (isProvided(file) || ownDirectories().anyMatch(realPath(file)::startsWith)) {
@@ -71,7 +71,7 @@ final class Sandbox {
                 .filter(_ -> Files.exists(path) && isDenied("-w", path));
     }
 
-    /** Returns the reason why the systemd service cannot listen on the port, or empty if none is found. */
+    /** Returns why the systemd service cannot listen on the port. Returns empty if no problem is found. */
     Optional<String> unavailable(ListeningAddress address) {
         if (user.isEmpty() || !address.isOfThisHost()) {
             return Optional.empty();

@@ -98,7 +98,10 @@ final class SourceAddressChecks {
         return Optional.empty();
     }
 
-    /** Whether Weir listens on this address and port. If so, it would mistake a backend's reply for client traffic. */
+    /**
+     * Whether Weir listens on this address and port. A test connection must not use them as its source, because Weir
+     * would mistake the backend's reply for client traffic.
+     */
     private boolean hasListener(IpAddress address, int port) {
         return desired.proxies().stream()
                 .map(Proxy::listen)

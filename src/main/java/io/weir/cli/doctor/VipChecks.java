@@ -62,8 +62,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                // Check that systemd-networkd will not remove the VIP. Skip this if a keepalived notify FIFO is
-                // configured, because the keepalived checks then run the same check.
+                // Check that systemd-networkd will not remove the VIP. If a keepalived notify FIFO is configured, the
+                // method keepalived() does this check, so skip it here.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);

@@ -70,8 +70,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // If a node is running, taking the lock below fails with the advice to stop the node. That advice is wrong
-            // while this host still holds VIPs, so check for VIPs first.
+            // If a node is running, taking the lock fails with an error that tells the operator to stop the node. But
+            // the operator should move the VIPs away first. So check for VIPs before taking the lock.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -193,9 +193,10 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Marks the configuration as too large for the data path, with {@code shortage} as the error message. A
-     * configuration that already has errors is returned unchanged, because a starting node would report those errors
-     * first. They may also have line numbers, which {@code shortage} lacks.
+     * Adds the error {@code shortage}, which says that the configuration is too large for the data path.
+     *
+     * <p>If the configuration already has errors, it is returned unchanged. Those errors are more useful: a starting
+     * node would report them first, and they may have line numbers.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()

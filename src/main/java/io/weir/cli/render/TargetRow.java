@@ -38,7 +38,7 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
         }
     }
 
-    /** The part of an element of {@code GET health} that commands print. */
+    /** One proxy in the response of {@code GET health}. It has only the fields that commands print. */
     private record ProxyHealth(String proxyName, List<TargetHealthView> targets) {}
 
     Key key() {

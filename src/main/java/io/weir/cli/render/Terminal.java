@@ -93,8 +93,8 @@ public final class Terminal implements AutoCloseable {
 
     /** Redraws the screen. The lines must fit the current window size. */
     public void draw(List<String> lines) {
-        StringBuilder page = new StringBuilder(
-                TOP_LEFT); // erase each line before writing it, or a full-width line would lose its last character
+        StringBuilder page = new StringBuilder(TOP_LEFT);
+        // Erase each line before writing it. Erasing afterwards would remove the last character of a full-width line.
         for (int i = 0; i < lines.size(); i++) {
             page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }

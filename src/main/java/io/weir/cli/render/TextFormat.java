@@ -47,7 +47,10 @@ public final class TextFormat {
         return millis.map(TextFormat::duration).orElse("-");
     }
 
-    /** Returns the constant's name in the admin API. Null stands for a value from a newer node, and gives "?". */
+    /**
+     * Returns the name that the admin API uses for an enum constant. The constant is null if a newer node has sent a
+     * value that this version does not know. The result is then "?".
+     */
     public static String word(@Nullable Enum<?> constant) {
         return constant == null ? "?" : ViewJson.kebab(constant);
     }

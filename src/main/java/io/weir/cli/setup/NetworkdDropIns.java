@@ -32,8 +32,8 @@ final class NetworkdDropIns {
     private final Map<Path, String> files = new TreeMap<>();
 
     /**
-     * Starts with an empty replacement for each drop-in that an earlier setup wrote for an interface. Writing the
-     * replacements removes the addresses of that setup.
+     * Finds the interface drop-ins that an earlier setup wrote, and plans to overwrite each with an empty file. This
+     * removes the addresses of the earlier setup.
      */
     NetworkdDropIns(Path etc) {
         this.etc = etc;

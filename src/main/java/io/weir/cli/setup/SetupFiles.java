@@ -204,8 +204,8 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // If "keys" is present, this host is joining a cluster. It will run the cluster's configuration, which may
-        // differ from this file. So do not check this file against the host in that case.
+        // Skip this check on a host that is joining a cluster, where "keys" is present. Such a host will run the
+        // cluster's configuration, which may differ from this file.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }

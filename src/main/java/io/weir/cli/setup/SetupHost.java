@@ -81,7 +81,7 @@ public final class SetupHost implements Network {
             Optional<Neighbours.Entry> cached = entry.get();
             if (cached.filter(one -> one.isFixed() || one.isManaged() || one.isLearned())
                     .isPresent()) {
-                // Do not probe this entry, because a probe would turn it into an ordinary dynamic entry.
+                // Do not probe these special neighbour entries. A probe would turn them into ordinary dynamic entries.
                 return cached.get().confirmed().isPresent();
             }
             if (cached.filter(one -> !one.isUnresolved()).isPresent()) {

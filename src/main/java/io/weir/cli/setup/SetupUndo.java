@@ -60,8 +60,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Finds the stored state that the restored configuration does not use. If that configuration is invalid, its needs
-     * are unknown. All state is then kept, except possibly the VRRP roles.
+     * Finds the state files that will be obsolete after the undo. If the restored configuration is invalid, it may
+     * still need the stored revisions and services, so those files are not returned.
      */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");
@@ -135,7 +135,7 @@ public final class SetupUndo {
         return daemon.equals("bird") ? SetupHost.birdFile(etc) : etc.resolve("keepalived/keepalived.conf");
     }
 
-    /** Whether the file will exist after the undo. The undo removes only the files that setup has created. */
+    /** Returns false only for a file that setup has created. Such a file has no backup, so the undo removes it. */
     private boolean hasCopy(Path file) {
         return record.copies().getOrDefault(file, Optional.of(file)).isPresent();
     }

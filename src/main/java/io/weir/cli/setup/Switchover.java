@@ -81,8 +81,8 @@ public final class Switchover {
                         vrrp.filter(file -> file.addresses().contains(source)).isEmpty())
                 .filter(network::isTaken)
                 .toList();
-        // Refuse an address that another host has, unless the peer already runs Weir. Such a peer rightly has the
-        // pair's source address while it is the master.
+        // Refuse an address that another host already has. Make an exception if the peer already runs Weir. The peer
+        // may then be the VRRP master, and the master is supposed to have the source address.
         if (!taken.isEmpty()
                 && peer.filter(other ->
                                 network.accepts(new Endpoint(other, Optional.empty(), Cluster.DEFAULT.bindPort())))
@@ -157,10 +157,10 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's static addresses. keepalived's VIPs and this node's cluster address are left out.
+     * Returns this host's static addresses, which are unsafe to use as VIPs. keepalived's {@code weir-vips} script
+     * would add such a VIP on the peer too, so both hosts would have it.
      *
-     * <p>A static address is unsafe as a VIP. keepalived's {@code weir-vips} script would add it on the peer too, so
-     * both hosts would have it.
+     * <p>The result omits keepalived's VIPs and this node's cluster address.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());

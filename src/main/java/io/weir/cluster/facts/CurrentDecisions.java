@@ -66,9 +66,9 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuit breakers and health overrides to the form that is shared with peers.
-     * A peer may have cancelled one of them while this node was down. So they get the oldest possible timestamp, which
-     * lets any change on a peer win.
+     * Converts the operator's drains, open circuit breakers and health overrides to facts that can be sent to peers.
+     * Each fact gets the oldest possible timestamp, so that any change on a peer wins over it. For example, a peer may
+     * have cancelled a drain while this node was down.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

@@ -17,8 +17,8 @@ import java.util.function.Predicate;
  * The remaining connections to drained targets, on this node and on its peers. Only counts for a target's current drain
  * are kept; counts for its earlier drains are ignored.
  *
- * <p>A connection is counted twice if its requests and replies pass through different nodes. So is a connection of a
- * failed node, for a few seconds after the failover.
+ * <p>A connection is counted twice if its requests and replies pass through different nodes. The connections of a
+ * failed node are also counted twice, for a few seconds after the failover.
  */
 final class DrainCounts {
 

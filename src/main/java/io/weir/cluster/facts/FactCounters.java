@@ -4,7 +4,10 @@ import io.weir.flow.Frames;
 import io.weir.policy.FactCounts;
 import java.util.function.Consumer;
 
-/** Counts the target state updates exchanged with peers. Also parses received frames and counts malformed ones. */
+/**
+ * Counts the updates that this node and its peers exchange about the state of targets. This class also parses the
+ * received frames, and counts the malformed ones.
+ */
 final class FactCounters {
 
     long said;

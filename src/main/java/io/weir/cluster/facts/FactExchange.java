@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class FactExchange {
 
-    /** The minimum time that peers get to learn that this node has resumed sharing its health check results. */
+    /** After health sharing is re-enabled, this node waits at least this long for its peers to notice the change. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -45,7 +45,7 @@ public final class FactExchange {
     private final FactCounters counters = new FactCounters();
     private long nextExchange;
 
-    /** When to resend this node's failed health check results. Set when the sharing of health is turned back on. */
+    /** When to resend this node's failed health checks. A resend is scheduled when health sharing is re-enabled. */
     private long repeatFailuresAt = Long.MAX_VALUE;
 
     /** @param interval the time between two periodic synchronizations with a peer */
@@ -77,7 +77,7 @@ public final class FactExchange {
      * change on a peer overrides it. Call this method before any other. The engine receives the restored state when
      * {@link #configured} is first called.
      *
-     * @param draining the peers that may still have connections to draining targets; drains wait for them to rejoin
+     * @param draining the peers that a drain must wait for, because they may still have connections to the target
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -138,7 +138,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // also queue them for this node's engine, behind any older overrides
+        learned(facts); // send the overrides to the local engine too, so that they replace any older queued ones
     }
 
     /** Stores a target's state. Returns false if the limit for targets that are not configured here is reached. */
@@ -221,7 +221,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /** Whether to report successful health checks too. Peers need these results for targets that they do not check. */
+    /** Whether to send healthy results too. If the nodes divide the health checks, peers depend on these results. */
     private boolean reportsHealthy() {
         return trust.isShared() && peers.isReady();
     }
@@ -270,8 +270,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Health sharing was turned back on here. Peers ignored this node's check results until they learned of
-            // that. They have all learned of it by now, so send the failed checks again.
+            // This node has re-enabled health sharing, and all peers now know that. Until they knew, they ignored this
+            // node's check results. So send the failed results again.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }

@@ -30,10 +30,11 @@ sealed interface FactFrame {
     }
 
     /**
-     * A target's health, circuit or drain state, as it is sent to a peer. The state is kept as long as any node has the
-     * target configured, and expires some time after that.
+     * A target's health, circuit or drain state, as it is sent to a peer. The state expires some time after the last
+     * node has removed the target from its configuration.
      *
-     * @param ageMs how long the target has been missing from all known configurations; 0 if the sender has it
+     * @param ageMs how long the target has been missing from all known configurations; 0 if the target is configured on
+     *     the sender
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
@@ -71,7 +72,10 @@ sealed interface FactFrame {
      */
     record Done(long checks) implements FactFrame {}
 
-    /** Reports the sender's own health check results. Includes only results that contradict the cluster's status. */
+    /**
+     * Reports the sender's own health check results. A result is included only if it contradicts the target's
+     * cluster-wide health status.
+     */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     /** Reports how many connections the sending node still has to each drained target. */

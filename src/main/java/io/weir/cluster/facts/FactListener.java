@@ -23,7 +23,10 @@ public interface FactListener {
     /** Asks this node to check these targets again, because the peers' reports on their health are no longer valid. */
     void recheck(Set<ProxyTarget> targets);
 
-    /** Reports that the cluster no longer shares these kinds of target state. The listener should forget them. */
+    /**
+     * Reports that the cluster no longer shares these kinds of target state. The implementation should discard the
+     * state that it has received for these kinds.
+     */
     void unshared(Set<Kind> kinds);
 
     /** Reports which peers health-check each target in place of this node. Replaces the previous report. */

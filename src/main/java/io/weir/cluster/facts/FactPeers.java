@@ -72,7 +72,7 @@ final class FactPeers {
     /**
      * Records that a peer has answered a synchronization request. The peer has sent all state that this node lacked.
      *
-     * @param isInformed whether the request told the peer this node's current health check configuration
+     * @param isInformed whether the peer now knows this node's current health check configuration
      */
     void answered(NodeId id, boolean isInformed) {
         Optional.ofNullable(peers.get(id)).ifPresent(peer -> {

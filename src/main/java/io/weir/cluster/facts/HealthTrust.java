@@ -138,8 +138,8 @@ final class HealthTrust {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
-                        // A check can last until its timeout, and delays the next check. So the time between two checks
-                        // is at most the timeout, rounded up to whole intervals.
+                        // Compute the longest time between two checks. A check that runs until its timeout delays the
+                        // next check. So that time is the timeout, rounded up to a whole number of intervals.
                         .multipliedBy(Math.ceilDiv(
                                 check.timeout().toMillis(),
                                 Math.max(1, check.interval().toMillis())))
@@ -159,7 +159,7 @@ final class HealthTrust {
 
     /**
      * Handles changed health reports. If a peer reports a target as failed, this node discards its own "healthy"
-     * result, so that only a new check can overrule the peer. The engine requests the new check.
+     * result, which may be outdated. The engine then requests a new check. Only that check can overrule the peer.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

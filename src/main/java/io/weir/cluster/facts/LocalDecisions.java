@@ -93,9 +93,9 @@ final class LocalDecisions {
     /**
      * Whether to send a check result to peers. A failure is sent unless this node has already reported the same error.
      *
-     * <p>A success is sent only if the cluster considers the target unhealthy. A second condition applies if that
-     * status comes from an operator, or from a live node that still checks the target: this node's previous check must
-     * have failed. This keeps a newly started node from overruling a live peer with its first check.
+     * <p>A success is sent only if the cluster considers the target unhealthy. That unhealthy status is trusted if it
+     * comes from an operator, or from a live node that still checks the target. To overrule a trusted status, this
+     * node's previous check must have failed. So a newly started node cannot overrule a live peer with its first check.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,
@@ -203,8 +203,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Returns this node's failed checks that must be sent to the peers again. This concerns each target that has a
-     * provisional "healthy" report in {@code facts}. A report is provisional if its {@code upheld} flag is false.
+     * Returns this node's failed checks that contradict a provisional "healthy" report in {@code facts}. These failures
+     * must be sent to the peers again. A report is provisional if its {@code upheld} flag is false.
      */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();

@@ -8,7 +8,7 @@ import java.util.Optional;
 /** Reads frames from a stream and refuses malformed ones. Not thread-safe. */
 final class EncryptedFrameReader {
 
-    /** How many earlier nonces are tried on a frame that fails to decrypt, to detect whether it is a replay. */
+    /** If a frame fails to decrypt, this many earlier nonces are tried. If one of them works, the frame is a replay. */
     private static final int REMEMBERED = 64;
 
     private final InputStream in;

@@ -61,8 +61,8 @@ public record Identity(
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
         /**
-         * The maximum length of each of the lists {@code owners} and {@code incomplete}. Older Weir versions limit the
-         * size of the identity message, which contains both lists.
+         * The lists {@code owners} and {@code incomplete} are each cut to this length. Both are sent in the identity
+         * message, and older Weir versions limit the size of that message.
          */
         private static final int MAX_MARKS = 64;
 

@@ -24,7 +24,7 @@ public interface LinkHandler {
         return node.name();
     }
 
-    /** The decision on an outgoing connection, based on which node answered. Only {@code WANTED} keeps it open. */
+    /** What this node found when it connected to an address. It keeps the connection only for {@code WANTED}. */
     enum Answer {
         WANTED,
         /**

@@ -4,7 +4,7 @@ package io.weir.cluster.link;
  * The security requirements for connections between the nodes of a cluster.
  *
  * @param keyring the cluster's keys. Without keys, connections are not encrypted
- * @param requireForwardSecrecy whether to refuse versions without forward secrecy
+ * @param requireForwardSecrecy whether to refuse peers whose protocol version lacks forward secrecy
  */
 public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
 

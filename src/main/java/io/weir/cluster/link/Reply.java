@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
 
     enum Verdict {
-        /** The connection is accepted. Later frames are encrypted with the chosen key, if the caller offered any. */
+        /** The connection is accepted. If the caller offered keys, later frames are encrypted with the chosen key. */
         TAKEN,
         /**
          * The answering node has none of the caller's keys, or only one of the two nodes uses encryption. This reply is
@@ -19,8 +19,10 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
          */
         NO_KEY,
         /**
-         * The caller's protocol version is too old. This reply is not authenticated. A caller that uses version 1 does
-         * not know this result code. Its handshake fails anyway, because it rejects the version number in the reply.
+         * The caller's protocol version is too old. This reply is not authenticated.
+         *
+         * <p>Protocol version 1 does not have this result code. A version 1 caller still fails the handshake, because
+         * the reply carries a newer version number.
          */
         TOO_OLD
     }

@@ -62,8 +62,9 @@ public final class Agreement {
      * An immutable copy of the agreement's state, for other threads.
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
-     * @param behind a message that names a peer whose revisions this node has not fetched yet
-     * @param hasFitPeer whether some peer is able to take over the VIPs, is running a revision, and has refused none
+     * @param behind a message if this node has not yet fetched some peer's revisions. The message names that peer
+     * @param hasFitPeer whether a peer is fit to take over the VIPs. It must be ready, run a revision, and have
+     *     refused no revision
      * @param isCatchingUp whether a peer has newer revisions. If so, alerts about an unconfirmed revision or a diverged
      *     history may be outdated
      */

@@ -119,13 +119,13 @@ public record History(Map<String, Header> all) {
 
     /**
      * Whether {@code first}, a node's initial revision, has the same configuration as a revision in {@code chain}. The
-     * access lists that are stored in the revisions are ignored. A reinstalled node may have stored newer lists, and
-     * older Weir versions store no lists at all.
+     * comparison ignores the stored access lists, because they can differ for harmless reasons. A reinstalled node may
+     * have stored newer lists, and older Weir versions store no lists at all.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Exception: do not ignore the access lists if the cluster still runs its initial revision, and both
-                // revisions contain access lists.
+                // A difference in the access lists does count in one case: the chain has only its initial revision, and
+                // both that revision and "first" store access lists.
                 .filter(won -> chain.size() > 1 || !first.isFirstWithLists() || !won.isFirstWithLists())
                 .anyMatch(won -> first.withoutLists().equals(won.withoutLists()));
     }
@@ -137,8 +137,8 @@ public record History(Map<String, Header> all) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A chain of the maximum length may have had its ancestors pruned. In that case, also compare creation times: a
-        // change that was made after the chain's oldest revision cannot be an ancestor of that revision.
+        // If the chain has its maximum length, its ancestors may have been pruned. In that case, also compare creation
+        // times. A revision cannot be an ancestor if it is newer than the chain's oldest revision.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();

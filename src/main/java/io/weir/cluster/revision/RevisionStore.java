@@ -26,7 +26,7 @@ public interface RevisionStore {
 
     void remove(Header header) throws IOException;
 
-    /** Returns the id of the older revision that the node runs because the newest revision failed to apply. */
+    /** If the newest revision failed to apply, returns the id of the older revision that the node runs instead. */
     Optional<String> fallback();
 
     void fallback(Optional<String> id) throws IOException;
@@ -57,8 +57,8 @@ public interface RevisionStore {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // fallback() shows whether the node fell back to an older revision. Its id can be outdated if the disk was
-        // full, so take the id from lastRun() if there is one.
+        // fallback() is present if the node fell back to an older revision. The stored id can be outdated if the disk
+        // was full. So prefer the id from lastRun().
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

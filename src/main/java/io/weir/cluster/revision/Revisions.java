@@ -36,7 +36,7 @@ public interface Revisions {
     /** The seconds left to confirm the newest revision before it is rolled back; empty if it needs no confirmation. */
     Optional<Long> secondsLeft();
 
-    /** Reads a revision by its number or id. If the name is empty, reads the revision that this node runs. */
+    /** Reads a revision. {@code name} is its number or id, or is empty for the revision that this node runs. */
     Revision read(Optional<String> name);
 
     /**

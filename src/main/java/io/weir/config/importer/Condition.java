@@ -17,8 +17,8 @@ import java.util.function.Predicate;
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
     /**
-     * The maximum number of names or prefixes in one of the {@code keySets}; a larger set is left out. {@link RuleList}
-     * stores an index entry per rule and key, so a long list that many rules share would use too much memory.
+     * The maximum number of names or prefixes in one of the {@code keySets}. A larger set is left out, to save memory.
+     * {@link RuleList} stores one index entry for each key of each rule, and many rules may share one long list.
      */
     private static final int MAX_KEYS = 256;
 

@@ -99,7 +99,7 @@ final class Draft {
                         .collect(Collectors.toSet());
     }
 
-    /** Reports the servers that a listener's clients cannot reach because of their address family. */
+    /** Reports a mismatch of address families, such as an IPv6 listener whose clients cannot reach IPv4 servers. */
     private void requireFamily(ImportedListener listener, Routing routing, Map<String, String> options) {
         IpAddress.Family family = listener.address().family();
         String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";

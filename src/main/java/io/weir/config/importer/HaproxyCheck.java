@@ -21,9 +21,10 @@ import java.util.stream.Stream;
 /** Converts the health check of an HAProxy backend. */
 final class HaproxyCheck {
 
-    /** An anonymous LDAPv3 bind request, in hex. The next constant is the "success" result code in the response. */
+    /** An anonymous LDAPv3 bind request, in hex. */
     private static final String LDAP_BIND = "300c020101600702010304008000";
 
+    /** The result code "success" in an LDAP response, in hex. */
     private static final String LDAP_SUCCESS = "0a0100";
 
     private final Draft draft;
@@ -171,7 +172,10 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /** Converts an external-check. A shell wrapper passes HAProxy's arguments and main environment variables. */
+    /**
+     * Converts an external-check. The check's program expects HAProxy's arguments and environment variables. So it is
+     * started through a shell command, which supplies the arguments and the main variables.
+     */
     private void external(Directive rule, Map<String, String> keys) {
         keys.put(
                 "command",

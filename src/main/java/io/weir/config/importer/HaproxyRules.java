@@ -132,8 +132,8 @@ final class HaproxyRules {
     }
 
     /**
-     * Reports the accept rules that remain in {@link #undecided} as harmless, because no reject rule has followed them.
-     * Call this after the last rule.
+     * Call this after the last rule. {@link #undecided} may still hold accept rules that could not be converted. No
+     * reject rule follows them, so they have no effect, and this method reports them as harmless.
      */
     void finish() {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));

@@ -74,7 +74,8 @@ final class KeepalivedCheck {
      * Converts a real server's checker to the settings of a Weir health check. Without a checker, the map is empty.
      *
      * @param port the real server's port, or 0 if it has none
-     * @param served the default port of the Weir health check, or 0 if it has no default
+     * @param served the port on which the server gets client traffic, or 0 if that port varies. Weir checks this port
+     *     unless the health check names another
      */
     Map<String, String> of(Directive real, int port, int served) {
         List<Directive> checkers = real.block.stream()

@@ -129,8 +129,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // Comment out the include directive in the list "text", because the included lines are added right after it.
-        // Exception: if macros are not being expanded, keep any include that is not simply "include FILE".
+        // The included lines are added to "text" right after this directive, so turn the directive into a comment. When
+        // macros are not expanded, do so only for the simple form "include FILE".
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that the imported rules mention. All clients outside these prefixes get the same
- * treatment, so {@link Routing} needs to test only one of them. For the same reason, it tests only one server name that
- * the rules do not mention.
+ * The client prefixes and server names that the imported rules mention. {@link Routing} evaluates the rules for one
+ * sample connection per prefix and name. The rules treat all other clients alike, so one sample covers them all. The
+ * same holds for all other server names.
  */
 final class MatchKeys {
 
@@ -57,7 +57,10 @@ final class MatchKeys {
         return Integer.bitCount(bits);
     }
 
-    /** Returns the longest prefix in {@code prefixes} that contains {@code inner}, up to {@code maxLength} bits. */
+    /**
+     * Returns the longest prefix in {@code prefixes} that contains {@code inner}. Prefixes that are longer than
+     * {@code maxLength} bits are ignored.
+     */
     static Optional<Cidr> enclosing(Cidr inner, int maxLength, Set<Cidr> prefixes) {
         for (int length = maxLength; length >= 0; length--) {
             Cidr outer = new Cidr(inner.address(), length);

@@ -144,8 +144,7 @@ final class ProxyText {
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
-                // Skip servers that no listener reaches in the same address family. They cannot see the client's
-                // address.
+                // Skip a server if no listener has its address family. Such a server cannot see the client's address.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -189,9 +188,11 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. These may cover a whole address family. For example, an original listener on
-     * 0.0.0.0 accepts only IPv4 clients, while Weir's wildcard listener accepts IPv6 clients too. To keep the original
-     * behavior, this method denies IPv6. It does so only if a server could serve IPv6 clients.
+     * Returns the prefixes for :deny.
+     *
+     * <p>The result may cover a whole address family. For example, the original listener on 0.0.0.0 accepts only IPv4
+     * clients, but Weir's wildcard listener also accepts IPv6 clients. If a server could serve those clients, IPv6 is
+     * denied to keep the original behavior.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -204,8 +205,9 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the address family that the original listener did not serve, for example IPv6. If there is an :allow
-        // list, it is enough to deny the IPv6 prefixes in that list. All other IPv6 clients are refused already.
+        // Deny the address family that the original listener did not serve. Suppose that this is IPv6. Without an
+        // :allow list, deny all of IPv6. With an :allow list, deny only its IPv6 prefixes, because the list already
+        // keeps out all other clients.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -242,9 +244,10 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Set ":session-persistence true", which chooses a client's server by a hash, if the default pool has
-        // persistence. Other pools are ignored, because Weir applies this setting only to clients that match no route.
-        // Exception: if the leading pool stores each client's server and there are no SNI routes, its setting is kept.
+        // Session persistence either stores each client's server in a table, or chooses the server by a hash. If the
+        // leading pool uses a table and there are no SNI routes, its setting is kept.
+        // Otherwise use the hash (":session-persistence true"), but only if the default pool has persistence. Other
+        // pools do not count, because Weir applies this setting only to clients that match no route.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",

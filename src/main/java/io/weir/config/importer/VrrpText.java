@@ -165,8 +165,8 @@ final class VrrpText {
 
     /**
      * Adds the weir-vips script to keepalived's configuration. An operator may later add VIPs to Weir, and these must
-     * fail over too. The script assigns them to the VRRP master. It treats a host as the master if the host has the
-     * first address in keepalived's configuration.
+     * fail over too. The script assigns them to the VRRP master. To find the master, it takes the first address that
+     * keepalived's configuration lists, and checks whether this host has that address.
      *
      * <p>keepalived runs the script every second. It also runs the script on entering a VRRP state, unless that state
      * already has a notify script: keepalived allows only one per state.

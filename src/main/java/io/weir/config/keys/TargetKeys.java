@@ -69,8 +69,8 @@ public final class TargetKeys {
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
     /**
-     * Formats a target and generates the JSON schema for targets. For parsing, use {@link #read} instead, because it
-     * applies the proxy's defaults.
+     * The structure that is used to write a target and to generate its JSON schema. Do not parse with it: only
+     * {@link #read} applies the proxy's defaults.
      */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,

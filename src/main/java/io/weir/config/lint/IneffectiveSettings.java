@@ -262,7 +262,10 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Whether the file leaves the proxies to the shared configuration, as on a node that has joined a cluster. */
+    /**
+     * Whether the proxies come from the cluster's shared configuration, not from this file. That is the case on a node
+     * that has joined a cluster.
+     */
     private boolean proxiesAreInRevisions() {
         return desired.settings().revisions() && desired.proxies().isEmpty();
     }

@@ -46,7 +46,11 @@ public final class Keys<R> {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /** Returns a {@code Keys} for the fields of a record nested in R. {@code part} extracts that record from R. */
+    /**
+     * Returns a {@code Keys} for the fields of a nested record.
+     *
+     * @param part returns the nested record, given the outer record
+     */
     public <P> Keys<P> part(Function<R, P> part) {
         Consumer<Key<R, ?>> outer = declared;
         return new Keys<>(
@@ -81,12 +85,18 @@ public final class Keys<R> {
         return section.refuse(name, message);
     }
 
-    /** Reports unknown keys. Call this early to report them before any errors about conflicting values. */
+    /**
+     * Reports an error for each unknown key. To list these errors first, call this method before checking for
+     * conflicting values.
+     */
     public void close() {
         section.close();
     }
 
-    /** Declares one key. In each method, {@code value} is the getter that supplies the key's value for output. */
+    /**
+     * Declares one key. Each method takes a getter, {@code value}, that reads the key's value from the parsed record.
+     * The getter is used to write the configuration back out.
+     */
     public final class Declaration {
 
         private final String name;
@@ -104,8 +114,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Returns a getter that wraps the result of {@code value} in an Optional. Getters are never called while a
-         * configuration is parsed. In that case, this method returns a dummy getter, which is cheaper to create.
+         * Returns a getter that wraps the result of {@code value} in an Optional. The parser never calls getters. So
+         * during parsing, this method returns a dummy getter, which is cheaper to create.
          */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
@@ -121,7 +131,11 @@ public final class Keys<R> {
             return section.maybe(name, kind).orElse(fallback);
         }
 
-        /** Reads an optional key; nil counts as missing. {@code otherwise} is the manual's text for an omitted key. */
+        /**
+         * Reads an optional key. A key whose value is nil counts as omitted.
+         *
+         * @param otherwise the text that the manual shows as the key's default
+         */
         public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(kind, Optional.empty(), otherwise, value);
             return section.maybe(name, kind);

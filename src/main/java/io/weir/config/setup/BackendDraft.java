@@ -45,8 +45,8 @@ public record BackendDraft(
     }
 
     /**
-     * Returns an error if it is unknown from which addresses the load balancers send tunnel packets. The server's
-     * firewall admits tunnel packets only from known addresses, so no tunnel packet would get through.
+     * Returns an error if the source addresses of the load balancers' tunnel packets are unknown. The server's firewall
+     * needs these addresses. Without them, it would block all tunnel packets.
      */
     public Optional<String> missingSendersError() {
         return tunnels.stream()

@@ -96,7 +96,7 @@ final class KeepalivedDraft {
     /** The interface and prefix length with which keepalived adds an address. */
     private record Place(String interfaceName, int prefixLength) {}
 
-    /** The settings for unicast VRRP. All VRRP instances use the same peer address, as no other is known. */
+    /** The settings for unicast VRRP. Only one address of the peer is known, so all VRRP instances use it. */
     private record Unicast(String interfaceName, IpAddress own, IpAddress peer) {
 
         String lines() {

@@ -117,7 +117,8 @@ public final class Setup {
      * Returns the addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev INTERFACE}.
      * These are the VIPs and source addresses that are in a local subnet but not yet configured on this host.
      *
-     * @param added the addresses that the service already adds. They are returned even if the host has them
+     * @param added the addresses that the service adds so far. The host may have them only because of the service, so
+     *     they are treated as not yet configured
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

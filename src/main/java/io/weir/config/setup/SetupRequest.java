@@ -82,9 +82,9 @@ public record SetupRequest(
     }
 
     /**
-     * Whether the two load balancers may also be backends. Only full NAT allows this, because the other modes need more
-     * than the generated files. NAT would need a route for the replies of the backup node. Direct server return would
-     * need the VIP on the backup node.
+     * Whether the two load balancers may also be backends. Setup supports this only in full NAT. The other modes need
+     * settings that setup does not generate: NAT needs a route for the backup node's replies, and direct server return
+     * needs the VIP on the backup node.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;

@@ -62,8 +62,8 @@ public final class SourceWarnings {
     }
 
     /**
-     * Warns if the source address is outside the server's subnet. If the server is behind a router, the source address
-     * may be in any subnet of the interface that leads to the server.
+     * Warns if the source address is outside the server's subnet. For a server behind a router, the subnets of the
+     * interface that leads to the server are used instead. The source address must be in one of them.
      */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
         Optional<Held> own = network.subnetOf(server.address());

@@ -1,4 +1,5 @@
 /**
- * Generates the configuration files of a load balancer from a few answers and from the host's interfaces and routes.
+ * Generates the configuration files of a load balancer. The inputs are the operator's choices, such as VIPs and
+ * backends, and the host's interfaces and routes.
  */
 package io.weir.config.setup;

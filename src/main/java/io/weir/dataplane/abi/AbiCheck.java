@@ -21,7 +21,10 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    /** The ABI's hash. It omits enum service_flag, because older versions ignore unknown flags and stay compatible. */
+    /**
+     * The ABI's hash. It does not cover enum service_flag, so adding a flag does not change the hash. That is safe,
+     * because older versions ignore unknown flags.
+     */
     private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)

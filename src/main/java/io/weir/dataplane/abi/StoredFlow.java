@@ -38,7 +38,10 @@ public final class StoredFlow {
         start = -WAYS.width();
     }
 
-    /** Loads the record from an answer to {@code ORDER_READ}. Returns false if the flow was not found. */
+    /**
+     * Loads the record that the data path returned for a read command ({@code ORDER_READ}). Returns false if the data
+     * path did not find the flow.
+     */
     public boolean loadAnswer(byte[] answer) {
         System.arraycopy(answer, 0, bucket, 0, answer.length);
         start = 0;

@@ -131,9 +131,14 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the programs of all attached hooks, each atomically. Old programs may not find the flows that new
-     * programs create. So the interfaces that receive replies are updated before the client-facing interfaces, which
-     * create flows. The egress hooks come last, as they only handle replies that ingress missed.
+     * Replaces the programs of all attached hooks, each atomically. The order matters, because an old program may not
+     * find a flow that a new program has created:
+     *
+     * <ol>
+     * <li>Interfaces that receive replies come first, so that they can find the new flows.
+     * <li>Client-facing interfaces come next, because they create flows.
+     * <li>Egress hooks come last, because they only handle replies that ingress missed.
+     * </ol>
      *
      * @param listening the names of the client-facing interfaces
      * @param replaced called after each hook is replaced

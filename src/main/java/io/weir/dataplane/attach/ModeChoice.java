@@ -47,8 +47,8 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // For loopback, the request for TC may come from Weir and not from the operator. So the reason must not say
-        // "set by :xdp-mode".
+        // Weir itself may have chosen TC for the loopback interface. So the explanation "set by :xdp-mode" below could
+        // be wrong for that interface.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

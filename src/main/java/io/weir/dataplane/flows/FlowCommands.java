@@ -70,8 +70,9 @@ public final class FlowCommands implements AutoCloseable {
     }
 
     /**
-     * Visits this node's flows that have these keys, in the order of the keys. Reading the flow table directly would
-     * cost a system call and the copy of a whole bucket for each flow.
+     * Looks up this node's flows by key, and visits them in the order of the keys. A BPF program does the lookups in
+     * batches. Reading the flow table directly would be slower: each flow would need a system call that copies a whole
+     * bucket.
      */
     void read(List<Cursor> keys, Consumer<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();

@@ -75,8 +75,8 @@ public final class RouteMarks {
     }
 
     /**
-     * Finds the record to which a flow was copied in the new flow table. A newer connection may have the same addresses
-     * and ports, so also compare the offset by which Weir shifts the connection's TCP sequence numbers.
+     * Finds the copy of a flow in the new flow table. Addresses and ports do not identify the copy, because a newer
+     * connection may have reused them. So the flows' TCP sequence number offsets must match too.
      */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(

@@ -113,7 +113,7 @@ public final class ShadowTable implements Shadows {
                     switch (result) {
                         case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
                         case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
-                        // Not stored: another peer owns a newer connection from the same client port.
+                        // Not stored: the client has reused its port for a newer flow, which a different peer owns.
                         case FlowCommandAbi.ORDER_OUTDATED -> {}
                         default -> {
                             stored[0]++;

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the targets that are used by flows replicated from peers, because a removed target must be kept while such
- * flows use it. The flow table is scanned on demand, in a background thread.
+ * Finds the targets of the flows that were replicated from peers. Such a target must stay in the data path, even if it
+ * was removed from the configuration. The flow table is scanned on demand, in a background thread.
  */
 public final class ShadowTargets implements AutoCloseable {
 
@@ -34,8 +34,9 @@ public final class ShadowTargets implements AutoCloseable {
     private final LongSupplier nanos;
 
     /**
-     * The result of the last scan: the configured targets that no replicated flow uses. A set of the used targets could
-     * grow without limit, because peers may use targets that are not configured here.
+     * The result of the last scan: the configured targets that no replicated flow uses. The unused targets are stored
+     * because their number is limited. The used targets have no such limit, because peers may use targets that are not
+     * configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
@@ -94,7 +95,7 @@ public final class ShadowTargets implements AutoCloseable {
         }
     }
 
-    /** Scans the flow table, and removes the targets that a peer's flow uses from {@code targets}. */
+    /** Scans the flow table for flows replicated from peers. Removes each such flow's target from {@code targets}. */
     static void removeUsed(BpfMap flows, Set<Endpoint> targets, BooleanSupplier isStopped) {
         FlowTable.walkRecords(flows, stored -> {
             if (stored.state() == FlowState.SHADOWED) {

@@ -53,7 +53,7 @@ public enum DelayInterfaces {
         return NetworkInterfaces.index(name).orElse(0);
     }
 
-    /** Validates a recorded entry: it must name one of this data path's veth pairs. */
+    /** Whether an entry of the {@link HostRecord} names one of this data path's veth pairs. */
     static boolean isPossible(HostRecord record, HostRecord.Entry entry) {
         return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
     }

@@ -100,7 +100,8 @@ public final class HostRecord {
     }
 
     /**
-     * Checks that the file belongs to the current network namespace. Empties a stale file from another namespace.
+     * Checks that the data path is not attached in another network namespace. If the file names another namespace but
+     * nothing is attached there any more, empties the file.
      *
      * @throws DataplaneException if the data path is attached in another network namespace
      */
@@ -178,7 +179,10 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /** Records changes before they are made. Only an object's first entry is kept, as it has the original value. */
+    /**
+     * Records changes before they are made. If a sysctl or other object already has an entry, the new entry is dropped,
+     * because the first entry has the original value.
+     */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {

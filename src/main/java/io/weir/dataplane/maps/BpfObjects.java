@@ -230,8 +230,9 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads a BPF object file, calls {@code extract} on the object, and closes the object. Of the file's programs, only
-     * {@code wanted} is loaded, or none if it is empty.
+     * Loads a BPF object file, calls {@code extract} on the object, and closes the object.
+     *
+     * @param wanted the name of the only program to load; empty to load no program
      */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {
         byte[] elf = files.elf(name);

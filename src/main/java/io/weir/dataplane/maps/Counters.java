@@ -72,7 +72,10 @@ public final class Counters implements DataPathCounts {
         }
     }
 
-    /** The statistics of the BPF timer that removes expired flows. The totals start when its BPF map is created. */
+    /**
+     * The statistics of the BPF timer that removes expired flows. Totals count from the creation of the timer's BPF
+     * map.
+     */
     public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
 
     /** Returns how many packets needed special handling, by reason. Reasons with a count of 0 are omitted. */

@@ -40,8 +40,9 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Writes the settings that the data path needs before its first packet. The flow limits come from {@code sizes}.
-     * However, an existing flow table keeps its limits if it was sized for a different :max-connections.
+     * Writes the settings that the data path needs before its first packet. The flow limits normally come from
+     * {@code sizes}. But the existing flow table may have been created for a different :max-connections. In that case,
+     * the old limits stay.
      *
      * @param buckets the number of buckets in the existing flow table
      */
@@ -69,9 +70,12 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which the table is nearly full. Near this count, the data path saves room in two ways. It
-     * removes idle flows as soon as they time out, although it normally keeps them longer. And it treats new UDP flows
-     * like half-open connections, which other flows may evict.
+     * Sets the flow count at which the table is nearly full. Near this count, the data path saves room in two ways:
+     *
+     * <ul>
+     * <li>Idle flows are removed as soon as they time out. Normally they are kept longer.
+     * <li>New UDP flows are treated like half-open connections, so other flows may evict them.
+     * </ul>
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);

@@ -155,7 +155,7 @@ final class Migration {
         copies.forEach((name, copy) -> lost += COUNTS.contains(name) ? 0 : copy.copyAll());
     }
 
-    /** Copies each flow that the new table lacks, or holds with an outdated state. */
+    /** Copies the flows to the new table. A flow that is already there is copied only if its state is outdated. */
     void copyFlows() {
         adopt(flow -> !isForgotten(flow));
     }

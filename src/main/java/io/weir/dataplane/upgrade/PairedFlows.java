@@ -139,8 +139,8 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    // In the entry for replies, the field "proxy" holds no proxy id. It holds the low bytes of the ACK
-                    // number.
+                    // "value" is the flow's target-to-client entry. In that entry, the field "proxy" is reused for the
+                    // low bytes of the ACK number.
                     replied ? number(value, "proxy") : 0,
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,

@@ -63,8 +63,8 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     /**
-     * Whether a stored flow record can be read with the current layout. The record may lack the field {@code probes},
-     * as it does in Weir's third release, because an upgrade does not read that field.
+     * Whether a stored flow record can be read with the current layout. Records of Weir's third release lack the field
+     * {@code probes}. They are accepted too, because an upgrade does not read that field.
      */
     private static boolean isCurrentLayout(Layout record) {
         Layout current = FlowAbi.Flow.LAYOUT;

@@ -36,19 +36,22 @@ import java.util.stream.Stream;
  * MADE       the new set is pinned, but nothing uses it
  * COPIED     the flows are copied to the new set
  * ANNOUNCED  programs may now use the new set
- *            (after a crash before this step, the next start removes the new set)
  * REPLACED   one hook's program was replaced
  * EXPIRY     the expiry timer runs on the new set
  * COMPLETED  the flows established since the first copy are copied too
- *            (after a crash between ANNOUNCED and RETIRED, the next start merges the flows of both sets)
  * RETIRED    the old sets are no longer read
- *            (after a crash from here on, the next start removes the old sets)
  * ENFORCED   the new set is renamed to be the active set
  * TIDIED     the old sets are removed
  * </pre>
  *
  * The attached programs keep forwarding if the process crashes at any step. The next start sees from the directory
- * names of the {@link MapSets} how far the takeover got.
+ * names of the {@link MapSets} how far the takeover got, and recovers as follows:
+ *
+ * <ul>
+ *   <li>After a crash before ANNOUNCED, it removes the new set.
+ *   <li>After a crash between ANNOUNCED and RETIRED, it merges the flows of both sets.
+ *   <li>After a later crash, it removes the old sets.
+ * </ul>
  *
  * <p>Flow expiry is paused until RETIRED, so that no flow expires in both sets and is counted twice. If the process
  * crashes, the pause ends by itself within 60 seconds.
@@ -135,8 +138,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // refusal() loads the SNI program, which creates the program's maps. It returns an error if the kernel
-            // refuses the program. Ignore that error, because it affects only SNI routes.
+            // Load the SNI program, so that its maps are created. The method refusal() does this, and returns the
+            // kernel's error if loading fails. Ignore that error, because it affects only SNI routes.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -287,11 +290,12 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Frees deleted and timed-out flows, so that the remaining flows fit into a smaller table. The expiry timer
-     * normally keeps such flows until the table is full. This method makes the table look full, by setting the high
-     * watermark to 0.
+     * Frees deleted and timed-out flows, so that the remaining flows fit into a smaller table. The expiry timer frees
+     * such flows early only when the table is nearly full. So this method temporarily sets the high watermark to 0,
+     * which makes the table look full.
      *
-     * <p>Waits until at most {@code room} flows are left, the whole table was scanned, or 20 seconds have passed.
+     * <p>Returns as soon as at most {@code room} flows are left, the whole table was scanned, or 20 seconds have
+     * passed.
      */
     private static void evictSilentFlows(Map<String, BpfMap> maps, int room) {
         Counters counters = new Counters(name -> Objects.requireNonNull(maps.get(name), name));

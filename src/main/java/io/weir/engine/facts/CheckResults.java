@@ -17,10 +17,10 @@ import java.util.stream.Collectors;
  * The results of this node's own health checks, and the health reports of the cluster. A target's health is taken from
  * the first of these sources that is available:
  * <ol>
- * <li>the health that an operator has broadcast to all nodes, until a check detects a change of health
- * <li>a peer's report of a failure, until this node has checked again
- * <li>this node's own result
- * <li>a peer's report, if this node does not check the target at all
+ * <li>A status that an operator has broadcast to all nodes. It applies until a check detects a change of health.
+ * <li>A failure that a peer has reported. It applies until this node has checked the target again.
+ * <li>This node's own check result.
+ * <li>Any report from a peer. It applies only if this node does not check the target at all.
  * </ol>
  *
  * @param own this node's results. A new target is UNKNOWN until it has been checked; an UNKNOWN result with an error

@@ -136,7 +136,8 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // Refuse a new route if its host name has not been looked up yet. A lookup that found no address is enough.
+            // Refuse a new route if its host name has not been looked up yet. After a lookup, the route is accepted
+            // even if no address was found.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

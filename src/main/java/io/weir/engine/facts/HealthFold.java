@@ -31,9 +31,9 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // "change" is empty if the target's checks have stopped. Drop the target's status then, unless it is
-            // UNKNOWN (not checked yet). Such a target may have been removed and added again, and in that case it must
-            // still wait for its first check.
+            // An empty "change" means that the target's checks have stopped, so its status is dropped. The exception is
+            // the status UNKNOWN (not checked yet). The target may have been removed and then added again, and UNKNOWN
+            // makes it wait for its first check.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -167,8 +167,8 @@ final class HealthFold {
             } else if (after.isPresent() && isDown(before, state.checks().doubt(target))) {
                 backSince.put(target, now);
             } else if (state.checks().is(target, Status.UNKNOWN)) {
-                // This is the target's first check result. If the target is in slow start, the slow start begins again
-                // now.
+                // This is the target's first check result. If the target is in slow start, count the slow start period
+                // from now.
                 backSince.replace(target, now);
             }
         }
@@ -176,8 +176,9 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is certainly down. A peer's failure report counts only after this node has verified it. The
-     * reason is that a target begins slow start when it stops being down, and a false report must not cause that.
+     * Whether the target is certainly down. A peer's failure report is not enough until this node has verified it.
+     * Otherwise a false report would put a healthy target into slow start, which begins whenever a target stops being
+     * down.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

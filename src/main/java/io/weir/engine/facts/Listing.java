@@ -29,7 +29,8 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
     }
 
     /**
-     * @param tier the rank of the SRV priority: 0 for a primary target, and 1 or more for backups, lowest first
+     * @param tier the rank of the target's SRV priority. Tier 0 holds the primary targets, tier 1 the first backups,
+     *     and so on
      * @param host the host name by which the source lists the target
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {

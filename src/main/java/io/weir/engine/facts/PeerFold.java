@@ -31,8 +31,7 @@ final class PeerFold {
                 case HEALTH -> HealthFold.withoutReports(next, now);
                 case CIRCUIT -> withoutPeerCircuits(next, update.self());
                 case DRAIN -> withoutPeerDrains(next, update.self(), now);
-                // FORCED is an operator's health override. The peers' overrides are removed elsewhere, by
-                // HealthTrust.stopSharing().
+                // Nothing to do here: HealthTrust.stopSharing() removes the health overrides that came from peers.
                 case FORCED -> next;
             };
         }

@@ -118,7 +118,7 @@ public record State(
         return observed.names();
     }
 
-    /** The peers whose connections to a target must also end before a drain of that target is complete. */
+    /** The peers that a drain waits for. A drain is complete only when they too have no connections to the target. */
     public Set<NodeId> drainingPeers() {
         return peers.draining();
     }

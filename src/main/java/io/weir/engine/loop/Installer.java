@@ -53,9 +53,11 @@ final class Installer {
     }
 
     /**
-     * Refuses to add a proxy's first SNI route if the kernel cannot load the SNI programs. With that route, the proxy
-     * would accept no connections. The configuration at startup is not checked, because refusing it would stop every
-     * proxy.
+     * Refuses a change that gives a proxy its first SNI route, if the kernel cannot load the SNI programs. Otherwise
+     * that proxy would stop accepting connections.
+     *
+     * <p>At startup, {@code before} is empty and nothing is refused. Refusing the initial configuration would stop
+     * every proxy.
      *
      * @throws RefusedException if the change is refused
      */

@@ -22,7 +22,7 @@ final class Mailbox {
 
     record PendingCommand(Command event, CompletableFuture<Snapshot> answer) {}
 
-    /** A fact that replaces {@code count} consecutive facts. */
+    /** The result of merging {@code count} consecutive facts into one. */
     private record Merged(Fact fact, long count) {
         Merged after(Merged earlier) {
             return new Merged(fact.after(earlier.fact), count + earlier.count);
@@ -50,8 +50,10 @@ final class Mailbox {
 
     /**
      * Queues a fact, and merges queue entries as a merge sort does: two single facts become a pair, two pairs become a
-     * group of four, and so on. Each merge copies both entries. So merging every new fact into one large entry would
-     * take quadratic time when thousands of targets change at once.
+     * group of four, and so on.
+     *
+     * <p>Merging every new fact into one large entry would be too slow, because each merge copies both entries. It
+     * would take quadratic time when thousands of targets change at once.
      */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());

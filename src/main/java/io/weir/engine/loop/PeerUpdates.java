@@ -45,8 +45,9 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends the collected changes to the peers and starts collecting again. A circuit breaker that was opened by failed
-     * health checks is not reported. Peers get the check result instead, which they can verify themselves.
+     * Sends the collected changes to the peers and starts collecting again. If failed health checks have opened a
+     * circuit breaker, the peers get only the check result and not the breaker's state. Peers can verify a check
+     * result themselves.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

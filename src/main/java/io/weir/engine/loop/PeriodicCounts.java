@@ -157,9 +157,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections whose proxy id is no longer in use, by target index. They exist because a proxy gets a new
-     * id when its listener changes, while its connections keep the old id. It is then unknown which proxy they belong
-     * to. To be safe, every proxy that drains the target waits for them.
+     * Counts the connections whose proxy id is no longer in use, by target index. When a proxy's listener changes, the
+     * proxy gets a new id, but its connections keep the old id. Weir can then no longer tell which proxy these
+     * connections belong to. To be safe, a drain of the target in any proxy waits for these connections.
      */
     private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));

@@ -113,8 +113,8 @@ final class Reconciliation {
     /**
      * Applies events to the state: first the events from peers, then the local ones.
      *
-     * <p>Changes that came from peers must not be sent back to them. The second call of {@code peerUpdates.begin()}
-     * ensures this, because only changes made after the latest call are sent.
+     * <p>Only changes after the latest {@code peerUpdates.begin()} are sent to the peers. So this method calls
+     * {@code begin()} again before the local events. The peers then do not get their own changes back.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -179,9 +179,8 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            // "idle" holds the removed targets that have no flows left, and can therefore be freed. Pass it only to the
-            // first batch of commands. That batch may put such a target back into use, and then a later batch must not
-            // free the target.
+            // The set "idle" holds the removed targets that have no flows left and can be freed. The first batch of
+            // commands may put one of these targets back into use. So the set is valid only for the first batch.
             Set<Integer> first = idle;
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
@@ -244,7 +243,7 @@ final class Reconciliation {
         return hookErrors;
     }
 
-    /** Whether a failure needs a rollback: true if one of the commands replaces an existing configuration. */
+    /** A failed batch of commands must be rolled back if one of the commands replaces an existing configuration. */
     private static boolean mustRollBack(List<PendingCommand> commands, State before) {
         return before.isComplete() && commands.stream().anyMatch(command -> command.event() instanceof Event.Replace);
     }
@@ -312,9 +311,9 @@ final class Reconciliation {
     }
 
     /**
-     * Returns the attach errors that make a command fail. Weir attaches to some interfaces automatically, only to
-     * receive the targets' replies. Errors on those interfaces are ignored, because Weir can also translate a reply at
-     * egress.
+     * Returns the attach errors that make a command fail. An error is ignored if Weir chose the interface itself, only
+     * to receive the targets' replies. Such an interface is optional, because Weir can translate the replies at egress
+     * instead.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

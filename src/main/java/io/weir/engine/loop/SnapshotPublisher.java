@@ -107,9 +107,11 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether service discovery has removed the target. The engine keeps such a target's state for a while, but must
-     * publish no health notices for it. A peer reports a target as healthy when it stops checking that target, so such
-     * a notice could be false.
+     * Whether service discovery has removed the target. The engine keeps the state of a removed target for a while, but
+     * must not publish health notices for it.
+     *
+     * <p>The notices could be false. When a peer stops checking a target, the peer reports it as healthy, even if the
+     * target is still down.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

@@ -93,7 +93,11 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route leaves group {@code number}. {@code to} is its new group, if it has one. */
+    /**
+     * Records that a listener or route no longer uses the group with this number.
+     *
+     * @param to the group that the listener or route uses instead, if any
+     */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);

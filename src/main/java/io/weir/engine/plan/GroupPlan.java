@@ -161,8 +161,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             } else if (endpoint.hasPort()
                     && endpoint.port() != proxy.listen().port()
                     && proxy.directReturn().isPresent()) {
-                // Direct server return cannot change the port. Validation refuses a configured target with another
-                // port, but it cannot see discovered targets.
+                // Direct server return cannot change the port, so a target must use the listener's port. Validation
+                // already enforces this for configured targets, but it cannot see discovered targets.
                 candidate = candidate.excluded(OTHER_PORT);
             }
             places.add(new Place(

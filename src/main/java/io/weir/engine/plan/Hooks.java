@@ -92,7 +92,7 @@ public final class Hooks {
             names.remove(LOOPBACK);
         }
         // For a target at 127.0.0.1 or ::1, attach to the loopback interface only if a proxy translates between IPv4
-        // and IPv6. Takeovers do not matter here: peers cannot reach this target, so they have no flows to it.
+        // and IPv6. This node never takes over a peer's flow to such a target, because peers cannot reach it.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
@@ -127,8 +127,8 @@ public final class Hooks {
     }
 
     /**
-     * Keeps the interfaces attached that the previous process left attached. This is needed at startup, while Weir does
-     * not yet know on which interfaces the targets' replies arrive.
+     * Keeps the attachments of the previous Weir process. This is needed at startup, while Weir does not yet know on
+     * which interfaces the targets' replies arrive.
      */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {

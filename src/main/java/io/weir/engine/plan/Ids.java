@@ -132,7 +132,7 @@ public record Ids(
      * A port that a listener uses or has used.
      *
      * @param bits how the port is used, as {@link PortBits} flags: by listeners or by targets, for TCP or for UDP
-     * @param targets the indices of the targets that may have flows from this port
+     * @param targets the indices of the targets that may still serve flows that arrived on this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */
     public record ListenerPort(int bits, Set<Integer> targets, long idleSince) {}
@@ -149,7 +149,8 @@ public record Ids(
         for (Image.Service service : image.services().values()) {
             nextProxy = Math.max(nextProxy, service.proxy() + 1);
         }
-        // A crash can leave routes of a removed proxy. Skip their proxy ids, or a new proxy would inherit the routes.
+        // After a crash, the maps may still hold routes of a removed proxy. Do not reuse that proxy's id, because a new
+        // proxy with this id would inherit the routes.
         for (Image.Match route : image.routes().keySet()) {
             nextProxy = Math.max(nextProxy, route.proxy() + 1);
         }

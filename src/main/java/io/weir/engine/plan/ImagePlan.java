@@ -41,7 +41,10 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether the BPF maps ({@code installed}) match this plan. If so, the plan knows every id in the maps. */
+    /**
+     * Whether the BPF maps ({@code installed}) match this plan. If they do, every id in the maps is also in
+     * {@link #ids}.
+     */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()
@@ -50,7 +53,9 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    /** Returns the computed map entries of the proxies that {@code difference} does not affect, for reuse. */
+    /**
+     * Returns the map entries that can be reused. They belong to the proxies that {@code difference} does not affect.
+     */
     Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
         Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
         Predicate<Proxy> touched = difference.touched();

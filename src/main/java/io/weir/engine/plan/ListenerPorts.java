@@ -78,9 +78,9 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns {@code targets} plus the indices of all targets that the configuration does not list. A flow that was
-     * taken over from a peer can use such a target. It is unknown which listener port that flow uses. So the ports of
-     * all removed listeners must stay marked until the flow has ended.
+     * Returns the targets that keep the port of a removed listener marked in the bitmap. These are the listener's own
+     * {@code targets}, plus all targets that the configuration does not list. A flow that was taken over from a peer
+     * can use an unlisted target. The port of that flow is unknown here, so it may be the removed listener's port.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);

@@ -73,8 +73,8 @@ final class ProxyParts {
     }
 
     /**
-     * Returns the indices of the targets that this planning run has marked as in use, grouped by the listener's port
-     * range. The run does not mark the targets of unchanged groups, so the result omits them.
+     * Returns the indices of the targets in new and changed groups, keyed by the port range of their listener.
+     * Unchanged groups are not recomputed, so they add nothing to the result.
      */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;

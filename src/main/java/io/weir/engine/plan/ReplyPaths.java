@@ -10,7 +10,8 @@ import java.util.Set;
 /**
  * Counts how many targets send their replies through each interface.
  *
- * @param paths the interface of each target when the counts were made. If that map is replaced, they are recomputed
+ * @param paths the interface of each target. The counts were computed from this map, and are computed again when the
+ *     engine's state has a new map
  * @param targets the number of targets, by interface name; see also {@link #LOOPBACK_ADDRESS}
  */
 public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {

@@ -30,8 +30,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the indices of the targets that wait only for their last flow to end. A target is included if it was
-     * removed, or one of its listeners was removed, and the reuse delay has passed since that removal.
+     * Returns the target indices whose reuse delay has passed. These targets now wait only for their last flow to end.
+     * The delay starts when the target is removed, or when one of its listeners is removed.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

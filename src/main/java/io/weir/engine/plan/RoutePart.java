@@ -14,8 +14,8 @@ sealed interface RoutePart {
     GroupPart group();
 
     /**
-     * Returns the route's keys in the BPF map. If two routes have the same key, only the earlier route lists it. The
-     * list is empty if the proxy has no listener.
+     * Returns the route's keys in the BPF map. If two routes have the same key, the key belongs only to the earlier
+     * route. The result is empty if the proxy has no listener.
      */
     List<? extends Match> keys();
 

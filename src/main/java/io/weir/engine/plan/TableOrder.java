@@ -7,6 +7,9 @@ public enum TableOrder {
     BY_ENDPOINT,
     /** Maglev hashing of the targets' addresses without ports, so that a client gets the same host in all groups. */
     BY_HOST,
-    /** Weighted round robin. This order matches the weights exactly, so least connections uses it too. */
+    /**
+     * Weighted round robin. The least-connections algorithm also uses this order, because it matches the weights
+     * exactly.
+     */
     ROUND_ROBIN
 }

@@ -68,9 +68,10 @@ final class TargetNumbers {
     }
 
     /**
-     * Gives an index to the target of a replicated TCP connection, if the map has room. This node's configuration may
-     * not contain the target. The index is therefore claimed and then released at once. Such a target then counts as
-     * removed, and a removed target keeps its index until its flows have ended.
+     * Gives an index to the target of a replicated TCP connection, if the map has room.
+     *
+     * <p>The target may be missing from this node's configuration. Such a target is treated like a removed target,
+     * which keeps its index until its flows have ended. To get that effect, the index is claimed and released at once.
      */
     void retain(Endpoint endpoint) {
         if (isKnown(endpoint) || nextFree() < CAPACITY - RESERVED) {

@@ -28,7 +28,7 @@ public final class BpfLink implements AutoCloseable {
     /** The index of lo in every network namespace. */
     private static final int LOOPBACK_INDEX = 1;
 
-    /** The flag BPF_F_BEFORE. Without a reference program, it attaches before all existing programs. */
+    /** The flag BPF_F_BEFORE. If no other program is named, the new program is attached before all existing ones. */
     private static final int FIRST = 8;
 
     // The size of struct bpf_link_create_opts, and the offset of its field "flags".

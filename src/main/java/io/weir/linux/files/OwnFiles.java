@@ -93,7 +93,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Lets other users read a new path under /run/weir, whatever the umask is. Their scripts need these paths. */
+    /** Makes a new path under /run/weir readable despite the umask, because other users' scripts read these paths. */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
             Files.setPosixFilePermissions(created, permissions);
@@ -267,8 +267,8 @@ public final class OwnFiles {
     }
 
     /**
-     * Removes group and world write permission from a directory, because a process with umask 0 may have created it.
-     * Changes only a directory that this user owns.
+     * Removes group and world write permission from a directory that this user owns. A directory has these permissions
+     * if a process with umask 0 created it.
      */
     public static void close(Path path) throws IOException {
         narrow(Entry.of(existing(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));

@@ -62,10 +62,10 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether the Weir service runs as {@code user}. The service's user is taken to be the owner of /run/weir. That is
-     * safe, because only root can set the owner.
+     * Whether the Weir service runs as {@code user}. The owner of /run/weir is assumed to be the service's user. That
+     * is safe, because only root can set the owner.
      *
-     * <p>When root creates a file for the service, the service's user must still be able to access it.
+     * <p>For example, a command that runs as root uses this to give the files that it creates to the service's user.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

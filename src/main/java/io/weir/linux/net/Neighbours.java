@@ -145,8 +145,8 @@ public final class Neighbours implements AutoCloseable {
             if (unresolved.errno() != Errno.EINVAL) {
                 throw unresolved;
             }
-            // The call above marks the entry as stale, so that it expires. The kernel refuses that for an entry without
-            // a MAC address, so delete the entry instead.
+            // The kernel refuses to mark an entry as stale if the entry has no MAC address. Delete such an entry
+            // instead.
             socket.change("removing a neighbour", RTM_DELNEIGH, 0, entry(interfaceIndex, address, 0, 0, protocol));
         }
     }

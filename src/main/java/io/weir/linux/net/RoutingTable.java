@@ -50,7 +50,8 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     /**
-     * The source address that this host would use for a destination. Both have 4 or 16 bytes in network order.
+     * Returns the source address that this host would use to reach {@code address}. Addresses have 4 or 16 bytes in
+     * network order.
      *
      * @param interfaceIndex the zone of a link-local address; otherwise 0
      * @return empty in the same cases as {@link #interfaceTo}

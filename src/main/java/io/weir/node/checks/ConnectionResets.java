@@ -92,9 +92,10 @@ public final class ConnectionResets {
         serving.keySet().stream()
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
-        // Reset a target's connections when the target fails, and again whenever its connection count rises.
-        // If no target is healthy, Weir sends new connections to a failed target as a last resort. Do not reset those
-        // connections yet. Reset them when the target is no longer used as a last resort.
+        // Reset a target's connections when the target first fails. Reset them again whenever their number rises.
+        //
+        // The exception is a failed target that is used as a last resort, because no target is healthy. Its new
+        // connections are left alone at first. They are reset once the target stops being a last resort.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)

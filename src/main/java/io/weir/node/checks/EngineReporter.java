@@ -52,9 +52,9 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // A "local fault" means that this host has no route or link to the target. The engine records which targets are
-        // unhealthy for that reason. If its record disagrees with this failure, send the failure to the engine again.
-        // That happens when the cause of the failure changes, or when a restart has cleared the record.
+        // A "local fault" means that this host has no route or link to the target. The engine keeps a set of the
+        // targets that are unhealthy because of a local fault. That set is outdated if the cause of the failure has
+        // changed, or if a restart has cleared the set. In both cases, send the failure to the engine again.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

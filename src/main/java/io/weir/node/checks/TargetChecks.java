@@ -107,8 +107,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Whether the current health checks can be reused. They must be rebuilt if the configuration has changed, or if a
-     * proxy with host names as targets has a new status, which may include new addresses.
+     * Whether the current health checks can be reused. They must be rebuilt if the configuration has changed. They must
+     * also be rebuilt if a proxy uses host names and its status has changed, because the names may have new addresses.
      */
     private boolean hasSameChecks(Snapshot snapshot) {
         List<ProxyStatus> after = snapshot.proxies();
@@ -150,8 +150,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Selects the targets that this node checks. A target that is assigned to peers is skipped, but only while its
-     * status is healthy and no peer reports a failed check.
+     * Selects the targets that this node checks. A target that is assigned to peers is normally skipped. This node does
+     * check such a target if the target is not known to be healthy, or if a peer reports a failed check.
      */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
         Map<ProxyTarget, Set<NodeId>> shared = checkedByPeers;

@@ -54,8 +54,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile boolean hasFirstResults;
 
     /**
-     * The initial targets of all proxies that use service discovery. Readiness does not wait for the checks of targets
-     * that are discovered later, because new targets may keep arriving.
+     * The targets that proxies with service discovery had at startup. A starting node waits for the health checks of
+     * these targets, but not of targets that are discovered later. New targets may keep arriving, so the node might
+     * otherwise never become ready.
      */
     private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 

@@ -34,7 +34,7 @@ public final class MasterAddresses {
     private final Supplier<Set<String>> nodes;
     private final long started;
 
-    /** Whether a VRRP daemon was ever seen. If so, this host has a peer even after the daemon stops. */
+    /** Whether a VRRP daemon was ever seen on this host. That implies a peer, even if the daemon stops later. */
     private boolean hasSeenVrrp;
 
     /**

@@ -75,7 +75,7 @@ final class WatchedSource {
     private long begunAt;
     private Optional<Long> readAt = Optional.empty();
 
-    /** The inputs of the last {@link #resolve}, which skips rebuilding the target list if they are unchanged. */
+    /** The inputs of the last call of {@link #resolve}. A call with the same inputs does not rebuild the list. */
     private List<Object> resolved = List.of();
 
     /** The time since which a changed target list has been waiting for its new host names to resolve. */
@@ -103,7 +103,7 @@ final class WatchedSource {
         return listing;
     }
 
-    /** Returns the source's current error, including what to do. */
+    /** Returns the source's current error message, with advice for the operator. */
     Optional<String> problem(long now) {
         return file.filter(_ -> running.isPresent() && now - begunAt > BLOCKED_MS)
                 .map(blocked -> "cannot read " + blocked.path + " (its file system does not respond): check the mount")
@@ -164,7 +164,7 @@ final class WatchedSource {
         });
     }
 
-    /** Takes the result of the running read, if that has ended. */
+    /** Stores the result of the read that {@link #beginReading} started. Does nothing until that read has ended. */
     void finishReading() {
         running.filter(CompletableFuture::isDone).ifPresent(done -> {
             running = Optional.empty();
@@ -278,6 +278,7 @@ final class WatchedSource {
             removedAt.pollFirstEntry();
         }
         Optional<Listing> changed = Optional.of(new Listing(next, removedAt.keySet()));
-        listing = changed.equals(listing) ? listing : changed; // keep the old object, so equals() stays fast
+        // If nothing has changed, keep the old Listing object. Comparing an object with itself is fast.
+        listing = changed.equals(listing) ? listing : changed;
     }
 }

@@ -91,7 +91,10 @@ final class Firewall {
         return new Firewall(new ObjectMapper().readTree(json));
     }
 
-    /** Whether a table may be dormant (disabled). Some nft versions misname that flag, so any unknown flag counts. */
+    /**
+     * Whether a table may have the flag "dormant", which disables it. Some nft versions print that flag under a wrong
+     * name, so any unknown flag is treated as "dormant".
+     */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }

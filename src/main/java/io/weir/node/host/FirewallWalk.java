@@ -65,7 +65,10 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /** Whether a rule that has no verdict may still stop the packet. Redirects and iptables extensions can do so. */
+    /**
+     * Whether a rule without a verdict may still stop the packet, as redirects and iptables extensions can. This
+     * matters only when the caller wants to prove that the packet is accepted.
+     */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
         return wanted == Outcome.ACCEPTED

@@ -40,8 +40,10 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Reports a problem for each forwarding sysctl that is off. On an attached interface, the problem also makes
-     * {@code GET /ready} fail. On a device stacked on that interface, such as a macvlan, it is only a warning. The data
+     * Reports a problem for each forwarding sysctl that is off. If the sysctl belongs to an attached interface,
+     * {@code GET /ready} fails too.
+     *
+     * <p>Devices on top of an attached interface, such as a macvlan, cause only a warning. That is because the data
      * path forwards most packets before they reach such a device.
      *
      * @param families the address families of the targets on other hosts

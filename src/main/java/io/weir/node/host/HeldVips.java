@@ -25,9 +25,9 @@ import java.util.stream.Stream;
 /**
  * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
  *
- * <p>It reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale. The result
- * is empty if VRRP is not in use, which means that keepalived is not running. But if keepalived reported a role and did
- * not shut down cleanly, VRRP still counts as in use.
+ * <p>This class reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale. The
+ * result is empty if VRRP is not in use. VRRP is in use if keepalived is running, or if keepalived reported a role and
+ * then ended without a clean shutdown.
  */
 public final class HeldVips {
 

@@ -99,10 +99,10 @@ public final class HostObstacles {
     }
 
     /**
-     * Returns only the warnings of {@link #beforeStart}, for {@code weir setup --from}.
+     * Returns only the warnings of {@link #beforeStart}. Used by {@code weir setup --from}.
      *
-     * <p>Assumes that keepalived moves Weir's source addresses to the new master on a failover. During setup,
-     * keepalived still runs its old configuration, but its new configuration will move these addresses.
+     * <p>Weir's source addresses count as addresses that keepalived moves on a failover. The running keepalived does
+     * not move them yet, but it will once it has its new configuration.
      */
     public static List<String> exposures(Desired desired) {
         return Finding.texts(fixed(desired)

@@ -27,8 +27,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to look for new targets. For each new target, the engine is told on which interface the replies arrive,
-     * and attaches the data path there. Finding a target a little late is harmless: in the meantime, the data path
+     * How often to look for new targets. This class tells the engine on which interface a new target's replies arrive.
+     * The engine then attaches the data path to that interface. A short delay is harmless: until then, the data path
      * translates the replies when they leave this host (TC egress).
      */
     private static final int TARGET_POLL_SECONDS = 1;
@@ -121,7 +121,8 @@ public final class HostWatch implements AutoCloseable {
     private void pollTargets() {
         polls++;
         Map<Integer, Endpoint> before = polledTargets;
-        polledTargets = engine.snapshot().targets(); // the map is replaced only if a target is added or removed
+        // The engine replaces this map only if a target is added or removed. So != is a cheap first test for a change.
+        polledTargets = engine.snapshot().targets();
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0
                 || (polledTargets != before && !targets().equals(reportedTargets))
@@ -146,9 +147,9 @@ public final class HostWatch implements AutoCloseable {
     /**
      * Returns the interface on which each target's replies arrive.
      *
-     * <p>A target on this host is mapped to "lo". When this node takes over a peer's flow to such a target, the replies
-     * arrive on "lo". A target with a loopback address such as 127.0.0.1 is omitted, because no peer can have a flow to
-     * it.
+     * <p>A target on this host is mapped to "lo". This mapping is needed for flows that this node takes over from a
+     * peer, because their replies arrive on "lo". Loopback targets such as 127.0.0.1 are omitted, because a peer cannot
+     * have a flow to them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

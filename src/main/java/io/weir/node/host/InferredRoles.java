@@ -15,9 +15,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Infers the VRRP roles from keepalived's configuration: this host is the master of an instance if it has one of the
- * instance's addresses. FAULT cannot be distinguished from BACKUP. Weir falls back to this class if it may not read
- * keepalived's notify FIFO, so the class must work without privileges.
+ * Infers the VRRP roles from keepalived's configuration. This host is the master of a VRRP instance if it has one of
+ * the instance's addresses. FAULT cannot be distinguished from BACKUP.
+ *
+ * <p>Weir uses this class when it lacks the permission to read keepalived's notify FIFO. So the class must work without
+ * privileges.
  */
 public final class InferredRoles implements VipWatch.Inference {
 

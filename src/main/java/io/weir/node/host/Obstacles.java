@@ -152,7 +152,10 @@ public final class Obstacles {
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
-    /** Describes a remote target's replies. Conntrack never sees the requests, so it marks TCP replies as invalid. */
+    /**
+     * Describes a remote target's replies as the firewall sees them. The requests bypass conntrack, so conntrack does
+     * not know the connection and marks TCP replies as invalid.
+     */
     private static RequiredTraffic fromRemoteTarget(String via, Listen listen, String to, Endpoint target) {
         return new RequiredTraffic(
                 "the replies of the target " + target + ", which the data path does not handle on " + via,

@@ -19,7 +19,10 @@ public final class PinOwnership {
         this.isNew = isEmpty(path);
     }
 
-    /** Whether the pin directory is missing or empty. Root may create an empty directory before the service starts. */
+    /**
+     * Whether the pin directory is missing or empty. An existing directory does not prove that a data path is pinned,
+     * because root may create the directory before the service starts.
+     */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);

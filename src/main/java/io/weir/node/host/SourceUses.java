@@ -68,8 +68,9 @@ public final class SourceUses {
     }
 
     /**
-     * Returns the source NAT addresses that one proxy's targets see. A target on this host normally sees the clients'
-     * own addresses, so it is left out. It is included if its connections are translated between IPv4 and IPv6.
+     * Returns the source NAT addresses that one proxy's targets see. A target on this host is left out, because it sees
+     * the clients' own addresses. The exception is a local target whose connections are translated between IPv4 and
+     * IPv6.
      */
     static List<SourceUse> of(
             Proxy proxy,
@@ -133,8 +134,8 @@ public final class SourceUses {
                 .findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // A listener without an address accepts any local address as its VIP. The target may then see either the VIP or
-        // this host's address as the source, so report both.
+        // A listener without an address accepts any local address as its VIP. So the VIP is not known in advance, and
+        // the source may be either the VIP or this host's address. Report both.
         Stream<SourceUse> ofOwnFamily =
                 proxy.listen().address().isEmpty() && route.get().network().isPresent()
                         ? Stream.of(asVip, asHost)

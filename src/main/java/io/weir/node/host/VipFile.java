@@ -49,9 +49,10 @@ public final class VipFile {
     }
 
     /**
-     * Builds the file's lines. Each line names the interface whose subnet contains the address. The search for that
-     * interface ignores /32 and /128 subnets: only the master has the VIPs in that form, and the lines must be the same
-     * on master and backup.
+     * Builds the file's lines. Each line has an address, and the interface whose subnet contains that address.
+     *
+     * <p>The lines must be the same on master and backup. So the host's /32 and /128 subnets are ignored: the VIPs are
+     * assigned as such subnets, but only on the master.
      */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()

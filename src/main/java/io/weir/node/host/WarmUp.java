@@ -35,7 +35,8 @@ public final class WarmUp {
         } catch (IllegalAccessException impossible) {
             throw new AssertionError(impossible);
         } catch (LinkageError failed) {
-            // For example, libbpf is missing. The main thread fails on the same class, and reports the error.
+            // A class failed to load, for example because libbpf is missing. Ignore that here: the main thread will
+            // fail on the same class, and report the error.
         }
     }
 }

@@ -61,7 +61,8 @@ final class ConnectionPages {
     }
 
     Page page(ConnectionFilter filter, Optional<Cursor> after, int limit) {
-        // Most callers want only the first page, so buffer few keys for it. For later pages, buffer many keys.
+        // A Listing buffers the sorted keys of the next connections. Most callers want only the first page, so the
+        // first page gets a small buffer. Later pages get a large buffer.
         Listing listing = after.map(at -> take(filter, at).orElseGet(() -> new Listing(filter, after, readAhead)))
                 .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
         boolean kept = false;

@@ -40,8 +40,9 @@ final class SortedCursors implements AutoCloseable {
     private int size;
 
     /**
-     * The largest cursor that was kept at the last overflow; empty if there has been no overflow. The overflow dropped
-     * all larger cursors, so {@link #add} must drop larger cursors too.
+     * The upper limit for new cursors; empty until the capacity is first reached. Each time the capacity is reached,
+     * the larger half of the cursors is dropped, and the largest remaining cursor becomes the limit. {@link #add} drops
+     * cursors above the limit, so that the result has no gaps.
      */
     private Optional<Cursor> bound = Optional.empty();
 

@@ -210,7 +210,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** Sets the source of the status that peers see: true if this node cannot take a VIP. It must not block. */
+    /** Tells peers that this node cannot take a VIP whenever {@code out} is true. {@code out} must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -263,8 +263,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Waits for a configuration change. If the targets or proxies have changed, asks the peers to resend the flows that
-     * this node could not store earlier because it did not know their target or proxy.
+     * Waits for a configuration change. This node cannot store a peer's flow whose target or proxy is unknown here. So
+     * when the targets or proxies change, it asks the peers to resend such flows.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
             throws InterruptedException {
@@ -276,7 +276,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Describes what this starting node has yet to get from its peers; empty once the sync has finished or stalled. */
+    /** Describes what this starting node still needs from its peers. Empty once the sync has finished or timed out. */
     public Optional<String> behind() {
         return initialSync.behind();
     }
@@ -363,9 +363,9 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Divides the source NAT ports among the nodes, in node id order. If node A fails, it may have connections that
-     * were never replicated. Node B cannot collide with those, because B uses other ports. The shares stay the same
-     * when a node leaves, because the targets still have connections from that node's ports.
+     * Gives each node its own share of the source NAT ports, in node id order. If node A fails, the targets may have
+     * connections from A that were never replicated. Node B's new connections use other ports, so they cannot collide
+     * with A's. The shares do not change when a node leaves, because the targets still have its connections.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

@@ -28,8 +28,8 @@ public final class InitialSync {
     private final LongSupplier progress;
 
     /**
-     * The last value of {@code progress}. It starts at -1, so the first poll sees a change and starts the stall
-     * timeout. Thus the timeout does not run while the data path is still loading.
+     * The last value of {@code progress}. The stall timeout restarts whenever this value changes. The initial -1 makes
+     * the first poll count as a change, so the timeout starts only then, after the data path has loaded.
      */
     private long progressSeen = -1;
 

@@ -30,7 +30,8 @@ import java.util.stream.Collectors;
  * </ul>
  *
  * @param changed the new content, by file
- * @param ignored warnings about files that are older than the stored copy, or that this node loaded but no longer has
+ * @param ignored one warning for each file that is older than the stored copy. A missing file also gets a warning, if
+ *     this node is the one that loaded it
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 

@@ -24,8 +24,8 @@ final class OrphanWait {
     private Optional<String> lastResult = NOT_QUERIED;
 
     /**
-     * @param ask a function that queries the peers, which may take seconds. If the peers hold connections whose owner
-     *     is down, it returns a message that explains why this node must wait
+     * @param ask queries the peers, which may take seconds. Returns empty if this node may continue. Returns the reason
+     *     to wait if a peer holds connections whose owner is down
      */
     OrphanWait(Supplier<Optional<String>> ask) {
         this.ask = ask;

@@ -47,7 +47,10 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** Host names that need not resolve. A rollback adds its host names here, so that it works while DNS is down. */
+    /**
+     * Host names that the configuration may use even if DNS cannot resolve them. A rollback adds its host names here,
+     * so that the rollback works while DNS is down.
+     */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();

@@ -240,7 +240,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private enum Purpose {
         CHANGE,
         ROLLBACK,
-        /** Restores a revision that was discarded in a conflict after a network partition, and ends that conflict. */
+        /** Confirms the newest revision, or restores a discarded one. This settles any conflict from a partition. */
         SETTLEMENT
     }
 
@@ -378,7 +378,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         runner.runWith(own);
     }
 
-    /** Returns why this node must not take the VIPs: it has no revision yet, or cannot run a peer's revision. */
+    /** Returns why this node must not take the VIPs, for example that it has no revision. Empty if it may take them. */
     public Optional<String> vipObstacle() {
         Agreement.View seen = view;
         return seen.running().isEmpty()

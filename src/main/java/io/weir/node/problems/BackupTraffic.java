@@ -77,8 +77,9 @@ public final class BackupTraffic {
     /**
      * Finds the proxies whose VIP is on another node, and maps each proxy's number to that VIP.
      *
-     * <p>A VIP outside the local subnets may be routed to the VRRP master without being assigned to an interface. So if
-     * this node is the master of any VRRP instance, such a VIP may be its own, and is left out.
+     * <p>Normally a VIP is on another node if no interface of this host has it. But a VIP outside the local subnets may
+     * be routed to the VRRP master without being on an interface. So such VIPs are left out if this node is the master
+     * of any VRRP instance.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -102,8 +103,8 @@ public final class BackupTraffic {
      * Returns the VIPs of other nodes for which this node has forwarded traffic since the last poll. Two kinds of
      * packets do not count:
      * <ul>
-     * <li>Packets of a target that also serves one of this node's own VIPs. Packets are counted per target, so their
-     *     VIP is unknown.
+     * <li>Packets of a target that also serves one of this node's own VIPs. The counters are per target, so they do not
+     *     show which VIP these packets belong to.
      * <li>Replies from a target that runs on this node. They pass through this node even if it is a backup.
      * </ul>
      *

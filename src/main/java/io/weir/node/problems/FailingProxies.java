@@ -71,9 +71,9 @@ public final class FailingProxies {
      * What is known about one proxy's successful connections.
      *
      * @param opened the total number of successful connections
-     * @param since only failed connections that began after this time are counted. It is the time when {@code opened}
-     *     was first seen at its current value. If this host loses the VIP, it is set to the time of the loss plus
-     *     {@link #AFTER_FAILOVER}
+     * @param since failed connections that began before this time are ignored. Normally it is the time when
+     *     {@code opened} got its current value. If this host loses the VIP, it is moved to {@link #AFTER_FAILOVER}
+     *     after the loss
      * @param reportFrom the earliest time at which the proxy may be reported as failing
      */
     private record Progress(long opened, Instant since, Instant reportFrom) {}
@@ -133,9 +133,11 @@ public final class FailingProxies {
     }
 
     /**
-     * Forgets a proxy's failed connections if this host has lost the proxy's VIP. The host gets no more connections to
-     * that VIP, so no successful connection could clear the warning. If the node does not know its VRRP roles, the lost
-     * address is the only sign of a failover.
+     * Forgets a proxy's failed connections if this host has lost the proxy's VIP. Otherwise the warning would stay:
+     * only a successful connection clears it, and this host gets no more connections to that VIP.
+     *
+     * <p>This method watches the host's addresses, because the node may not know its VRRP roles. A lost address is then
+     * the only sign of a failover.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =
@@ -153,8 +155,8 @@ public final class FailingProxies {
 
     private boolean fails(ProxyStatus status, List<FailedConnection> recent) {
         Progress progress = byProxy.get(status.number());
-        // Report nothing if a handshake was incomplete. In that case a target did answer, and only the client's ACK was
-        // missing. This happens to healthy targets in a spoofed SYN flood.
+        // Failure.INCOMPLETE means that a target answered the SYN, but the client never sent its ACK. This happens to
+        // healthy targets in a spoofed SYN flood. So report nothing if there was such a failure.
         if (progress == null
                 || readAt.isBefore(progress.reportFrom())
                 || recent.stream().anyMatch(failed -> failed.failure() == Failure.INCOMPLETE)) {

@@ -43,8 +43,10 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a message if no proxy works because IP forwarding is disabled. The node then gives up its VIPs. Returns
-     * empty if some proxies still work. The node then keeps its VIPs, because its peer may have the same problem.
+     * Returns a message if disabled IP forwarding breaks all proxies. Such a failure makes the node give up its VIPs.
+     *
+     * <p>Returns empty if some proxies still work. Giving up the VIPs might not help in that case, because the peer may
+     * have the same problem.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

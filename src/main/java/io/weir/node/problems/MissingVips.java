@@ -102,8 +102,8 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> toStore = new TreeMap<>(held);
-        // Save only on-link VIPs. Other VIPs can reach this host by routing, without being assigned. So it is not an
-        // error if they are missing after a restart.
+        // Save only on-link VIPs. Any other VIP can reach this host by routing, even if it is not assigned to the host.
+        // So after a restart, such a VIP must not be reported as lost.
         toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
         stored.write(toStore);
         return outages;

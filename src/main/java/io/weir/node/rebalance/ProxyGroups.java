@@ -42,7 +42,10 @@ final class ProxyGroups {
     /** The proxy's target pools, each keyed by the effective weights of its targets. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
-    /** The groups with session persistence. They are skipped, because clients would return to the same target. */
+    /**
+     * The groups with session persistence. A rebalance skips them: after its connection is reset, a client would just
+     * reconnect to the same target.
+     */
     final List<GroupName> persistent = new ArrayList<>();
 
     private final ProxyStatus status;

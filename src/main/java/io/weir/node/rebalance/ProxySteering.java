@@ -40,7 +40,8 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // Retry only if the engine refused the command. The engine itself retries a failed write to the data path.
+        // If the engine still has the temporary weights, it has refused the command, so retry. A failed write to the
+        // data path needs no retry here, because the engine retries that write itself.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }

@@ -44,8 +44,9 @@ final class StopConditions {
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // Normally a failed target's weight changes, which hasSameTargets() detects. But if all targets fail at once,
-        // they all keep their weights as a last resort. temporaryWeight() detects that case.
+        // Two checks are needed to detect a failed target. hasSameTargets() detects that the target has lost its
+        // weight. But if all targets fail at once, they keep their weights as a last resort, and only temporaryWeight()
+        // detects the failure.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");

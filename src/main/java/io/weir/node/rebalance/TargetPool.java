@@ -96,8 +96,9 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Keep the old weights while the same targets are underloaded. New connections reach these targets in
-        // proportion to the old weights, so the ratios stay correct and the lookup table need not be rebuilt.
+        // Keep the old weights while the same targets are underloaded, so that the lookup table need not be rebuilt.
+        // The old weights remain correct: new connections follow them, so every target's shortfall shrinks by the same
+        // factor.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -33,8 +33,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     private static final int ATTEMPTS = 4;
 
     /**
-     * The cluster may refuse to save changed allow and deny lists. If it refuses within this time, the probable cause
-     * is a collision with another reload, so the save is retried.
+     * If an attempt to save the allow and deny lists is refused within this time, it is retried. Such a quick refusal
+     * probably means that the attempt collided with another reload.
      */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -81,8 +81,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether someone edited the proxies or cluster-wide settings in the file. A file that omits them counts as
-     * unedited. So does a file in which they match {@code known} or {@code served}.
+     * Whether someone edited the shared part of the file, that is, the proxies and the cluster-wide settings. The
+     * shared part counts as unedited if it is absent, or if it is the same as in {@code known} or {@code served}.
      *
      * @param known the previous content of the file
      * @param served the running revision

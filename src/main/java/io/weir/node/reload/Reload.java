@@ -252,7 +252,10 @@ public final class Reload {
             isReloading = now;
         }
 
-        /** Lists how the file differs from the running configuration. Empty if there is no file or revisions are on. */
+        /**
+         * Lists how the configuration file differs from the running configuration. Empty if there is no file, or if the
+         * setting {@code :revisions} is on.
+         */
         public synchronized Optional<List<Change>> toFile() {
             Desired present = running.get();
             if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The files whose stored state would override a new configuration. The node's id is not among them: if the id changed,
- * the peers would report the old id as a dead node. The files need not exist.
+ * The files in which a node stores state that would override a new configuration. The files need not exist.
  *
- * @param revisions the files that identify the running revision, followed by the stored revisions. Remove them in this
+ * <p>The file with the node's id is left out on purpose. If it were removed, the id would change, and the peers would
+ * report the old id as a dead node.
+ *
+ * @param revisions first the files that say which revision is running, then the stored revisions. Remove them in this
  *     order, because a node refuses to start if its running revision is missing
  * @param services the state of the node's services: access lists, discovered targets, drains and standby
  * @param roles the VRRP roles that keepalived last reported

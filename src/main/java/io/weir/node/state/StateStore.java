@@ -42,7 +42,10 @@ public final class StateStore implements AutoCloseable {
     /** How long an operator's command waits for the state files to be written. The command is already in effect. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** After each write, the writer pauses this many times as long as the write took. Writing many targets is slow. */
+    /**
+     * Limits the time spent on writing state files, which is slow with many targets. For example, a write that took
+     * 20 ms is followed by a pause of 200 ms.
+     */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -169,12 +172,15 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the file "observations" last. Just after an upgrade, it can hold the only list of draining targets.
-        // That list must be saved in the file "decisions" first, or a crash between the two writes would lose it.
+        // Write "observations" only after "decisions". Just after an upgrade, the old "observations" file can be the
+        // only record of the draining targets. If it were overwritten first, a crash between the two writes would lose
+        // that record.
         observations.write(observationsOf(state));
     }
 
-    /** Returns the observations to store. They are cached, as they are needed every second and cover all targets. */
+    /**
+     * Returns the observations to store. Caches the result, because it covers all targets and is needed every second.
+     */
     private StoredState observationsOf(State state) {
         observed = observed.filter(last -> last.source() == state)
                 .or(() -> Optional.of(new Observed(state, StoredState.observations(state))));

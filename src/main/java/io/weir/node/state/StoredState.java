@@ -99,7 +99,10 @@ record StoredState(
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
-    /** Returns the target state to send to peers. Omits drains that this node only inferred after an upgrade. */
+    /**
+     * Returns the state of the targets, for sending to peers. After an upgrade, this node may have guessed that a
+     * target is drained (see {@link InheritedWeights}). Such guessed drains are omitted.
+     */
     Conditions shareable() {
         Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
         certain.keySet()

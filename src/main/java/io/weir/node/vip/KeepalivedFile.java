@@ -100,9 +100,8 @@ public final class KeepalivedFile {
     /** Returns the VRRP instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
     public List<String> withoutRefresh() {
         return instances.entrySet().stream()
-                // A VIP with a virtual MAC needs no gratuitous ARP, because switches learn that MAC from the VRRP
-                // advertisements. With vmac_xmit_base, the advertisements come from the real MAC, so the VIP does need
-                // it.
+                // A VIP with a virtual MAC normally needs no gratuitous ARP, because switches learn that MAC from the
+                // VRRP advertisements. The exception is vmac_xmit_base, which sends them from the real MAC.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)

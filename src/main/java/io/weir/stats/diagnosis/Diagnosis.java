@@ -39,7 +39,7 @@ public record Diagnosis(
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
     }
 
-    /** Describes a failed connection. If it got no target and the data path reported why, describes that reason. */
+    /** Describes why a connection failed. If Weir chose no target, the text gives the data path's reason, if known. */
     public String meaning(FailedConnection failed) {
         return meaning(failed, SEE_EXPLAIN);
     }
@@ -60,7 +60,8 @@ public record Diagnosis(
     /**
      * Describes a kind of failure.
      *
-     * @param sourceHint text appended to the message for full NAT. It says where to look up Weir's source address
+     * @param sourceHint tells the user where to look up Weir's source address. It is appended to the message only in
+     *     full NAT mode
      */
     private String meaning(Failure failure, Optional<String> proxy, String sourceHint) {
         if (failure != Failure.UNANSWERED) {

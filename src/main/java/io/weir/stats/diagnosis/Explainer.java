@@ -129,8 +129,9 @@ final class Explainer {
     }
 
     /**
-     * Whether the connection would be refused. If the user gave no client port, the target may be uncertain. The result
-     * is then true only for a refusal that does not depend on the target, such as the client's rate limit.
+     * Whether the connection would certainly be refused. If the user gave no client port, the connection might go to
+     * any of several targets. In that case, a refusal counts only if it applies to all targets, as the client's rate
+     * limit does.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1

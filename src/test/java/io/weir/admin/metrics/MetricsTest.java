@@ -193,8 +193,9 @@ class MetricsTest {
                 .isEqualTo(2_000);
     }
 
+    /** New connections are also broken down by proxy. */
     @Test
-    void traffic_is_counted_per_target_and_new_connections_per_proxy_and_target() {
+    void packets_bytes_and_connections_are_reported_for_each_target() {
         Exposition text = read();
         assertThat(text.value("lb_connections_active", "target_ip", "10.0.0.1", "target_port", "8080"))
                 .isEqualTo(3);

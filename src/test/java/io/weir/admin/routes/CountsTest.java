@@ -69,7 +69,7 @@ class CountsTest {
     }
 
     @Test
-    void large_responses_are_gzipped_if_accepted() throws IOException {
+    void large_responses_are_gzipped_if_the_client_accepts_gzip() throws IOException {
         try (CrowdedRig crowd = new CrowdedRig()) {
             byte[] plain = bytes(crowd, "/api/v1/health", "identity");
             byte[] small = bytes(crowd, "/api/v1/health", "br, gzip;q=0.5");

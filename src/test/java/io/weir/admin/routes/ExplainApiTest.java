@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ExplainApiTest {
 
     @Test
-    void the_explain_command_is_suggested_for_failed_connections_but_not_in_its_own_output() {
+    void the_list_of_failed_connections_suggests_weir_explain_but_explain_does_not_suggest_itself() {
         try (Rig rig = new Rig(Rig.OPEN, Rig.WEB.replace(":name \"web\"", ":name \"web\" :mode :full-nat"))) {
             for (Failure failure : Failure.values()) {
                 rig.failures.add(failure, 40_000, Instant.now());

@@ -54,7 +54,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void the_api_refuses_a_new_target_file_and_suggests_a_cli_command() {
+    void the_api_refuses_to_add_a_file_of_targets_and_names_the_cli_command_to_use() {
         assertThat(rig.post(TARGETS + "file:new.txt", "").body()).contains("'weir reload'");
 
         rig.operations.replace(

@@ -126,7 +126,7 @@ class NodeClientTest {
 
     @Test
     void a_409_response_for_a_full_table_is_an_error() throws IOException {
-        // The client must not take this 409 to mean that the change was already made.
+        // Status 409 can also mean "the change was already made". The client must not confuse the two cases.
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(409, 0);
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");

@@ -52,8 +52,9 @@ class RebalanceCommandTest extends NodeCommandFixture {
         assertThat(rig.openConnections()).isEqualTo(20);
     }
 
+    /** Also checks that a second rebalance finds nothing to reset. */
     @Test
-    void rebalance_reports_its_connection_resets_as_json_and_a_second_run_resets_nothing() throws IOException {
+    void a_rebalance_reports_its_resets_as_json() throws IOException {
         rig.flows.afterEnd = flow -> rig.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));
         services.answer = Optional.of("y");
         assertThat(json("rebalance", "web", "--json").path("message").asText())

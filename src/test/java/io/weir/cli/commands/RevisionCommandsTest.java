@@ -195,9 +195,10 @@ class RevisionCommandsTest extends NodeCommandFixture {
         assertThat(changedTargets()).hasSize(1);
     }
 
+    /** The address may be followed by ":any". */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void a_target_without_a_port_can_be_removed_with_or_without_the_any_suffix(String target) {
+    void a_target_without_a_port_can_be_removed_by_its_address(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

@@ -36,7 +36,7 @@ class SetupCloudTest extends SetupFixture {
      * provider route the address to this host.
      */
     @Test
-    void a_nat_address_outside_all_local_subnets_gets_its_interface_from_the_routing_table() {
+    void setup_uses_the_routing_table_to_choose_the_interface_of_an_off_subnet_nat_address() {
         assertThat(setup(PAIR + "--address-hook hetzner --source-address 10.7.0.81"))
                 .isZero();
         assertThat(written("keepalived/keepalived.conf")).contains("10.7.0.81/32 dev eth1");

@@ -127,7 +127,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void setup_warns_that_a_cancelled_or_dry_run_join_uses_up_the_token() {
+    void setup_warns_that_joining_uses_up_the_token_even_if_nothing_is_written() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests {@code weir setup} for servers on the load balancers. The host has 192.0.2.1 on eth0 and 10.0.0.251 on eth1. */
+/**
+ * Tests {@code weir setup} with load balancer hosts that are also backends. The test host has 192.0.2.1 on eth0 and
+ * 10.0.0.251 on eth1.
+ */
 class SetupNodesAsBackendsTest extends SetupFixture {
 
     @Test

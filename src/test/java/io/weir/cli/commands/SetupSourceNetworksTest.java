@@ -31,7 +31,7 @@ class SetupSourceNetworksTest extends SetupFixture {
         assertThat(settings.sourceNetworks()).containsExactly(Cidr.parse("10.9.0.0/28"));
     }
 
-    /** The address is not added to any interface. */
+    /** Also checks that setup does not add the source address to any interface. */
     @Test
     void a_source_address_with_a_prefix_length_is_announced_by_BGP() {
         assertThat(setup(NODE + "-t 192.0.2.21 --bgp 192.0.2.254 --source-address 10.9.0.1/28"))

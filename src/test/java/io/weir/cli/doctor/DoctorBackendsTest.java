@@ -76,7 +76,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void replies_that_a_backend_sends_through_another_router_are_reported() throws Exception {
+    void doctor_detects_a_backend_that_replies_through_another_router() throws Exception {
         try (ServerSocket _ = NetworkNamespace.run(hosts.path("web"), () -> new ServerSocket(80))) {
             assertThat(examine("tcp", ALONE, "10.0.0.1", "10.0.0.2", "10.0.0.3"))
                     .endsWith(
@@ -100,7 +100,10 @@ class DoctorBackendsTest {
                 .contains("PROBLEM", "another router");
     }
 
-    /** It is a problem if a backend is unreachable, or if it sends its replies through the backup. */
+    /**
+     * Doctor must report an unreachable backend. It must also report a backend that sends its replies through this
+     * host, because this host is the VRRP backup.
+     */
     @Test
     void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));

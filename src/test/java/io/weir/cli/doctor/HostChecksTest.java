@@ -51,7 +51,7 @@ class HostChecksTest {
     }
 
     @Test
-    void a_kernel_without_btf_or_the_bpf_jit_is_reported() throws IOException {
+    void doctor_detects_a_kernel_without_btf_or_with_the_bpf_jit_disabled() throws IOException {
         assertThat(new KernelChecks(root)
                         .features(KernelRequirements.ofThisHost())
                         .getFirst()
@@ -90,7 +90,8 @@ class HostChecksTest {
         "true, true, WARNING, ethtool -K eth0 lro off",
         "true, false, GOOD, why the faster native mode is not used"
     })
-    void a_nic_is_flagged_if_it_is_down_or_uses_lro(boolean isUp, boolean merges, Finding.Level level, String text) {
+    void doctor_reports_a_down_nic_as_a_problem_and_lro_as_a_warning(
+            boolean isUp, boolean merges, Finding.Level level, String text) {
         NetworkLink link =
                 new NetworkLink(2, "eth0", 1, Optional.empty(), 1, 1500, 0, 0, isUp, false, Optional.of("pci"));
         Finding finding = DataPathChecks.nic(link, XdpMode.TC, Optional.of("igb"), merges);

@@ -26,7 +26,7 @@ class NetworkManagerChecksTest {
             true  | 192.0.2.8/24, 192.0.2.80/32 | 192.0.2.81 | true  | false
             false | 192.0.2.8/24                | 192.0.2.81 | true  | false
             """)
-    void doctor_warns_if_network_manager_would_remove_a_vip_and_nothing_would_restore_it(
+    void doctor_warns_if_network_manager_would_remove_a_vip_permanently(
             boolean isManaged, String profile, String listed, boolean hasScript, boolean isReported)
             throws IOException {
         write("run/NetworkManager/devices/2", "[device]\nmanaged=" + isManaged + "\nconnection-uuid=1234\n");

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the checks of the systemd service by {@code weir doctor}, using a fake systemd. The script
+ * Tests how {@code weir doctor} checks the systemd service. These tests use a fake systemd. The script
  * src/test/machines/package.sh tests with a real systemd.
  */
 class ServiceChecksTest {
@@ -105,7 +105,7 @@ class ServiceChecksTest {
                 ":vrrp-notify-fifo \"/tmp/no-fifo\" | the service cannot write /tmp/no-fifo (PrivateTmp",
                 ":dns-cache-path \"/usr/weir/dns\" | the service's user weir may not write to /usr:"
             })
-    void paths_that_the_systemd_service_cannot_access_are_reported(String settings, String beginning) {
+    void doctor_names_each_path_that_the_systemd_service_cannot_access(String settings, String beginning) {
         properties.put("ProtectHome weir.service", "yes");
         properties.put("PrivateTmp weir.service", "yes");
         properties.put("ReadWritePaths weir.service", "/sys/fs/bpf -/usr/weir");

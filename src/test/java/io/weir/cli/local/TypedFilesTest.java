@@ -152,8 +152,8 @@ class TypedFilesTest {
     }
 
     /**
-     * Checks the files that a configuration refers to. As a side effect, the check loads the BPF programs once per
-     * {@link Desired} instance. To save time, equal configurations therefore share one instance.
+     * Checks the files that a configuration refers to. The check also loads the BPF programs, which is slow, and does
+     * so again for each new {@link Desired} instance. So equal configurations share one instance here.
      */
     private static List<String> missingOnHost(Path config) {
         return PROGRAM.missingOnHost(

@@ -96,7 +96,7 @@ class TopFrameTest {
     }
 
     @Test
-    void a_failure_is_shown_under_its_target_or_else_under_its_proxy()
+    void failures_are_shown_per_target_or_per_proxy_if_no_target_was_chosen()
             throws IOException {
         TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))

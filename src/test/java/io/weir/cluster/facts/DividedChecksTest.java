@@ -153,7 +153,7 @@ class DividedChecksTest extends FactExchangeFixture {
                         fact -> assertThat(((SharedFact.Health) fact).healthy()).isTrue());
     }
 
-    /** This applies to the peer's first result for the target. */
+    /** Covers only the case in which the healthy result is the peer's first result for the target. */
     @Test
     void a_healthy_result_from_a_peer_does_not_override_a_failed_local_check() {
         FactExchange exchange = exchange(SHARING);

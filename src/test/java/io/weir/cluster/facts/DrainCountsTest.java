@@ -126,7 +126,7 @@ class DrainCountsTest extends FactExchangeFixture {
 
     @Test
     void a_peer_can_cancel_a_drain_that_this_node_restored_at_startup() {
-        // The peer's cancellation wins even if its timestamp is very old.
+        // The peer's cancellation overrides the restored drain, even though the cancellation has a very old timestamp.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

@@ -96,7 +96,7 @@ class FactStoreTest {
 
     @Test
     void the_state_of_an_unknown_target_is_kept_until_the_target_is_configured() {
-        // Configuring the target returns the stored state, but only once.
+        // The first call of configured() returns the state that was stored for the target. The second call does not.
         store.put(KEY, DOWN, 0, 0);
 
         assertThat(store.configured(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));

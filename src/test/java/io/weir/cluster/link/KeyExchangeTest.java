@@ -103,8 +103,8 @@ class KeyExchangeTest {
     }
 
     /**
-     * The session is replayed to a node that has not seen its nonce before. So the check for repeated nonces does not
-     * stop this replay.
+     * A node refuses a session whose nonce it has seen before. To get past that check, this test replays the session to
+     * a node that has seen no nonces.
      */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {

@@ -200,7 +200,7 @@ class LinksTest {
     }
 
     @Test
-    void a_connection_closed_before_the_listener_starts_does_not_count_as_refused() throws IOException {
+    void a_caller_that_gives_up_before_the_listener_starts_is_not_counted_as_refused() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),

@@ -76,7 +76,7 @@ class RevisionFilesTest {
      * writes it without padding, which Weir must also accept.
      */
     @Test
-    void the_record_of_the_running_revision_is_readable_in_file_format_1() throws IOException {
+    void weir_can_read_format_1_of_the_file_that_names_the_running_revision() throws IOException {
         Files.writeString(
                 state.resolve("running"),
                 "weir-running 1\n" + ID + " 0123456789abcdef db.example\n"

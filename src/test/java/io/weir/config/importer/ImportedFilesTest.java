@@ -117,7 +117,7 @@ class ImportedFilesTest {
      * prefix. So the import cannot simply copy the rules.
      */
     @Test
-    void random_access_rules_admit_the_same_clients_after_import() {
+    void imported_access_rules_admit_the_same_clients_as_the_original_rules() {
         Seed.times(800, random -> {
             Map<Cidr, Boolean> rules = new LinkedHashMap<>();
             for (int i = random.nextInt(6); i >= 0; i--) {

@@ -73,7 +73,7 @@ class ForwardingKeysTest {
         :address :local                          | V4    | :hairpin true
         :address '2001:db8::80'                  | V4    | :mode :dsr :encapsulation :ipip
         """)
-    void ipv4_ipv6_translation_stays_off_if_the_configuration_is_valid_without_it(
+    void ipv4_ipv6_translation_stays_off_if_the_configuration_does_not_need_it(
             String listen, String targets, String keys) {
         ConfigFile file = file(listen, targets, keys);
 

@@ -62,8 +62,9 @@ class HelloKeysTest {
                         "tls.edn:3: proxies[0].when-no-name: does nothing without :sni-routes, because no hello is read");
     }
 
+    /** Both the configuration file and the Java API enforce the range. */
     @Test
-    void the_configuration_file_and_the_java_api_both_enforce_the_limits_of_the_tls_hello_timeout() {
+    void a_tls_hello_timeout_outside_the_allowed_range_is_refused() {
         assertThatThrownBy(() -> file(":hello-timeout-ms 99 :when-no-name :drop"))
                 .hasMessageContainingAll("hello-timeout-ms: 99 is below 100", "when-no-name: ", ":reject");
         assertThatThrownBy(() -> proxy("").with(ProxyOption.HELLO_TIMEOUT, Optional.of(Duration.ofMinutes(6))))

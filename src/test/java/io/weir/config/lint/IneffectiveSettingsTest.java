@@ -44,7 +44,7 @@ final class IneffectiveSettingsTest {
         :listen {:port 80 :address "192.0.2.80"} | 10.0.0.1:80
         :listen {:port 80}                       | 127.0.0.1:8000
         """)
-    void the_local_clients_option_causes_no_warning_if_all_local_clients_can_connect(String keys, String target) {
+    void the_local_clients_option_causes_no_warning_in_a_working_configuration(String keys, String target) {
         String text =
                 "{:proxies [{:name \"p\" :local-clients true :default-target \"%s\" %s}]}".formatted(target, keys);
         assertThat(ConfigFile.read(text, "web.edn").warnings()).noneMatch(warning -> warning.contains("local-clients"));
@@ -52,7 +52,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
-    void unequal_weights_that_add_up_to_nearly_100_are_reported_as_mistyped_percentages(int one, int other, int notes) {
+    void unequal_weights_that_sum_to_nearly_100_cause_a_note_about_a_possible_typo(int one, int other, int notes) {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy.formatted(one, other), "")))

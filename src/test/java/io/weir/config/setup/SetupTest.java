@@ -351,8 +351,9 @@ class SetupTest {
     }
 
     @Test
-    void setup_adds_an_existing_vip_at_boot_only_if_an_earlier_setup_did() {
-        // The host already has 192.0.2.251. The argument lists the addresses that an earlier setup adds at boot.
+    void an_existing_vip_is_added_at_boot_only_if_the_service_already_adds_it() {
+        // The host already has the VIP 192.0.2.251. The argument of addressesToAdd() lists the addresses that the
+        // systemd service already adds at boot.
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

@@ -41,7 +41,7 @@ class ReasonsTest {
     }
 
     @Test
-    void the_java_enum_shows_the_verdict_DROPPED_ELSEWHERE_as_DROPPED() {
+    void the_C_verdict_DROPPED_ELSEWHERE_becomes_DROPPED_in_Java() {
         assertThat(NEVER_REFUSED).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 

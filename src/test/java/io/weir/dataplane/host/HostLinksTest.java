@@ -45,15 +45,15 @@ class HostLinksTest {
     }
 
     @Test
-    void a_nic_that_strips_tags_is_flagged_only_if_it_has_vlan_devices() {
-        // A NIC that does not strip VLAN tags is never flagged.
+    void a_nic_that_strips_vlan_tags_gets_the_LINK_UNTAGS_flag_only_if_it_has_vlan_devices() {
+        // The argument of host() says whether the NICs strip VLAN tags. If they do not, LINK_UNTAGS is never set.
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();
     }
 
     @Test
-    void a_vlan_on_a_bond_marks_the_bond_and_its_members_as_stripping_tags() {
+    void a_bond_and_its_members_get_the_LINK_UNTAGS_flag_if_the_bond_has_a_vlan_device() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);

@@ -142,7 +142,8 @@ class CheckResultsTest {
     }
 
     @Test
-    void when_health_checks_are_enabled_existing_targets_keep_their_traffic_and_new_ones_wait_for_a_check() {
+    void enabling_health_checks_keeps_the_existing_targets_in_service() {
+        // The third target is new, so it must wait for its first check.
         rig.apply("web: eth0 80 reject" + TWO);
         rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
         assertThat(weights()).containsExactly(50, 50, 0);
@@ -275,7 +276,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void saved_target_health_is_applied_when_it_is_queued_together_with_the_first_configuration() {
+    void saved_target_health_is_applied_even_if_the_first_configuration_arrives_at_the_same_time() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

@@ -168,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_drain_sharing_discards_earlier_drains_from_peers_but_not_later_ones() {
+    void disabling_drain_sharing_discards_only_the_peer_drains_that_have_already_arrived() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(

@@ -93,8 +93,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void the_data_path_attaches_to_lo_only_with_the_cross_family_option() {
-        // The proxy's only target has a loopback address.
+    void the_cross_family_option_attaches_the_loopback_interface_for_a_loopback_target() {
         rig.links("lo=1 eth0=2");
         rig.tell(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";

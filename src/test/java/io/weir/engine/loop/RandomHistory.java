@@ -99,7 +99,7 @@ final class RandomHistory {
         rig.dataplane.unreadable = kind == 3 && failures.nextInt(3) == 0;
     }
 
-    /** Adds or replaces a proxy with an Apply event. For a new proxy, randomly sends an AddProxy event instead. */
+    /** Adds or replaces a proxy. A replacement uses an Apply event. A new proxy uses Apply or AddProxy, at random. */
     private void put(Proxy proxy, Random random) {
         Proxy before = wanted.put(proxy.name(), proxy);
         allowAll();

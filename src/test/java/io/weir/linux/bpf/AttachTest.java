@@ -162,11 +162,11 @@ class AttachTest {
 
     @Test
     void adding_an_address_wakes_a_thread_that_waits_for_network_changes() throws Exception {
-        // Closing the listener must wake the thread too.
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         CompletableFuture<Boolean> told = CompletableFuture.supplyAsync(changes::await);
         namespaces.in("a", "ip address add 10.9.8.1/24 dev left");
         assertThat(told.get(10, TimeUnit.SECONDS)).isTrue();
+        // Closing the listener must also wake a waiting thread.
         CompletableFuture<Void> ended = CompletableFuture.runAsync(() -> {
             while (changes.await()) {
                 // Adding one address can cause several events. Ignore the rest of them.
@@ -178,7 +178,7 @@ class AttachTest {
     }
 
     @Test
-    void a_network_change_listener_can_be_closed_after_releasing_its_descriptors() throws Exception {
+    void closing_a_network_change_listener_works_after_its_descriptors_were_released() throws Exception {
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();

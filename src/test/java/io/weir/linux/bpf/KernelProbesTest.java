@@ -22,7 +22,7 @@ class KernelProbesTest {
     private static final int UNKNOWN = 9999;
     private static final int MAP_LOOKUP_HELPER = 1;
 
-    /** Prints the kernel's release and the results of the probes, as another process sees them. */
+    /** A program that prints the kernel's release and the probe results. Tests run it as a separate process. */
     static final class Report {
 
         private Report() {}

@@ -31,7 +31,7 @@ class KernelTypesTest {
             """);
 
     @Test
-    void relocations_give_the_same_results_with_the_reduced_btf_as_with_the_kernel_btf() {
+    void the_reduced_btf_and_the_kernel_btf_give_equal_relocation_results() {
         int expected = System.getProperty("os.arch").equals("amd64") ? 0b101 : 0b001;
 
         assertThat(KernelTypes.FILE).isPresent();
@@ -49,9 +49,9 @@ class KernelTypesTest {
     }
 
     /**
-     * The data path is loaded with a reduced BTF file, {@link KernelTypes#FILE}. A CO-RE relocation for a type that is
-     * missing from the file would fail silently. The program weir_lost is exempt, because it uses the kernel's full
-     * BTF.
+     * The data path is loaded with a reduced BTF file, {@link KernelTypes#FILE}. If a type is missing from that file, a
+     * CO-RE relocation for the type fails silently. This test skips the program {@code weir_lost}, which is loaded with
+     * the kernel's full BTF.
      */
     @Test
     void the_reduced_btf_contains_every_kernel_type_that_the_data_path_needs() throws IOException {

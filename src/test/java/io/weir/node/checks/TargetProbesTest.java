@@ -115,7 +115,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_error_type_decides_whether_this_host_is_to_blame_for_a_failed_check() throws Exception {
+    void a_failed_check_counts_as_a_local_fault_based_on_its_error_type() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
         HealthTrack unhealthy =
@@ -123,7 +123,7 @@ class TargetProbesTest {
         ProxyTarget unreachable = new ProxyTarget("web", endpoint(LIVE));
         ProxyTarget refusing = new ProxyTarget("web", endpoint(DEAD));
 
-        // This message suggests a fault of this host, but only the error type counts.
+        // The error text below blames this host, but it is ignored. Only the type, CONNECTION_REFUSED, counts.
         reporter.result(
                 refusing,
                 new CheckResult.Failed(CheckError.CONNECTION_REFUSED, Duration.ZERO, "this host has no route"));
@@ -288,7 +288,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void check_latencies_of_a_removed_target_are_discarded_without_a_metrics_scrape() throws Exception {
+    void check_latencies_of_a_removed_target_are_discarded_even_if_metrics_are_never_read() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         Map<?, ?> latencies = assertThat(probes.latencies())
                 .extracting("targets", InstanceOfAssertFactories.MAP)

@@ -42,7 +42,7 @@ class HookScheduleTest {
         return call == Call.TAKE || isHere ? Optional.empty() : Optional.of("elsewhere");
     }
 
-    /** It then checks at growing intervals that the addresses are still routed to it. */
+    /** After taking the addresses, the master checks at growing intervals that they are still routed to this node. */
     @Test
     void a_new_master_takes_the_addresses_at_once() {
         assertThat(runUntil(0)).containsExactly("status 0", "take 0");
@@ -66,7 +66,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void after_a_split_brain_the_remaining_master_retakes_the_addresses_at_its_next_periodic_check() {
+    void a_periodic_check_makes_the_master_retake_its_addresses_after_a_split_brain() {
         runUntil(95);
         isHere = false;
         assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
@@ -88,7 +88,7 @@ class HookScheduleTest {
         assertThat(schedule.failure()).isEmpty();
     }
 
-    /** The report does not wait for the "take" hook, which runs next and moves the addresses to this node. */
+    /** The failure must be reported before the "take" hook runs and moves the addresses to this node. */
     @Test
     void a_timeout_of_the_status_hook_is_reported_as_a_failure_at_once() {
         schedule.unanswered("it did not end in time", 0);
@@ -97,7 +97,7 @@ class HookScheduleTest {
         assertThat(schedule.failure()).isEmpty();
     }
 
-    /** The script is then retried with backoff. */
+    /** A hook script that fails to move the addresses is retried with backoff. */
     @Test
     void a_hook_script_that_succeeds_without_moving_the_addresses_counts_as_failed() {
         takeHasEffect = false;

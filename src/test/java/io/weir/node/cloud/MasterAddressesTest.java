@@ -43,7 +43,8 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_standalone_node_claims_its_VIPs_and_NAT_source_addresses_but_no_loopback_or_host_address() {
+    void a_standalone_node_claims_its_VIPs_and_NAT_source_addresses() {
+        // The node must not claim the listener addresses 127.0.0.1 (loopback) and 10.0.0.252 (a host address).
         assertThat(select("")).isEqualTo(ALL);
     }
 
@@ -58,7 +59,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_that_is_master_of_only_some_vrrp_instances_claims_only_locally_assigned_VIPs() {
+    void a_node_with_mixed_vrrp_roles_claims_only_its_locally_assigned_VIPs() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(select(FIFO)).containsExactly(HELD);

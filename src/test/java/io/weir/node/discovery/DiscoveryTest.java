@@ -197,8 +197,9 @@ class DiscoveryTest {
         }
     }
 
+    /** The hung file system is reported as a problem. It does not delay shutdown either. */
     @Test
-    void a_hung_file_system_is_reported_and_does_not_delay_other_target_sources_or_shutdown() throws IOException {
+    void a_hung_file_system_does_not_delay_srv_lookups() throws IOException {
         replace("10.0.0.9:80\n");
         dns.serve("1 5 80 a. 10.0.0.1");
         AtomicBoolean isBlocked = new AtomicBoolean();
@@ -320,9 +321,9 @@ class DiscoveryTest {
                         Optional.empty()));
     }
 
-    /** If the lookups take longer than one second, the file takes effect without waiting for them. */
+    /** The file takes effect as soon as its new host names are resolved, or else after one second. */
     @Test
-    void a_changed_target_file_takes_effect_when_its_new_host_names_are_resolved() throws IOException {
+    void a_changed_target_file_waits_up_to_one_second_for_its_dns_lookups() throws IOException {
         replace("10.0.0.1:80\n");
         WatchedSource source = watchedFile();
 

@@ -96,7 +96,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void the_default_nat_source_address_is_an_on_link_VIP_or_else_the_host_address() {
+    void the_nat_source_address_defaults_to_the_VIP_only_for_targets_in_its_subnet() {
         assertThat(Node.of(LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL, ":source-addresses [\"192.0.2.81\"]", NEAR).uses())
                 .containsExactly(use(SPARE, Origin.LISTED));
@@ -136,7 +136,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_unassigned_nat_source_address_is_an_error_only_on_the_VIPs_host() {
+    void a_missing_nat_source_address_is_an_error_only_if_this_host_holds_the_VIP() {
         assertThat(Node.of(LISTED, PAIR, NEAR, VIP).obstacles(true))
                 .singleElement()
                 .asString()

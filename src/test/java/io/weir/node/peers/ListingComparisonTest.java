@@ -68,7 +68,7 @@ class ListingComparisonTest {
     }
 
     @Test
-    void target_lists_that_differ_from_the_start_raise_an_alarm_after_20_seconds() {
+    void two_target_lists_that_never_match_raise_an_alarm_after_20_seconds() {
         assertThat(alarms(_ -> 1, _ -> 2)).startsWith(20).hasSize(80);
     }
 }

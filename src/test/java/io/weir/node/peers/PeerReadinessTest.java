@@ -38,7 +38,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void only_peers_in_service_are_reported_as_missing_a_nodes_connections() {
+    void a_peer_that_lacks_this_nodes_connections_is_reported_unless_it_is_out_of_service() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
         Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
 

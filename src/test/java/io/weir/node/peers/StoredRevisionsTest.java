@@ -98,7 +98,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_first_config_revision_stores_its_access_lists_without_a_node_name_or_timestamp() throws IOException {
+    void access_lists_in_the_first_revision_have_no_node_name_and_no_timestamp() throws IOException {
         Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
         revisions = directory.resolve("empty");
 
@@ -108,7 +108,8 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void an_access_list_that_is_not_stored_with_the_config_is_read_from_its_file_or_the_cache() throws IOException {
+    void an_access_list_is_read_from_its_file_if_the_revision_has_no_copy() throws IOException {
+        // If the file is invalid, the node falls back to its cached copy of the list.
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -185,9 +186,9 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void startup_detects_lost_revisions_even_if_the_file_named_running_is_empty() throws IOException {
+    void startup_detects_lost_revisions_even_if_the_marker_file_is_empty() throws IOException {
         Revision running = runWithList();
-        // The file "running" shows that the node has run a revision before.
+        // The marker file "running" shows that the node has run a revision before.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 

@@ -89,7 +89,7 @@ class BackupTrafficTest {
 
     @Test
     void traffic_to_a_routed_VIP_causes_no_warning_on_a_vrrp_master() {
-        // The node is the master of only one of its two VRRP instances, which is enough.
+        // The node counts as a master, although it is the master of only one of its two VRRP instances.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the alert that all recent TCP connections of a proxy have failed. */
+/** Tests the alert that is raised when all recent TCP connections of a proxy have failed. */
 class FailingProxiesTest {
 
     private static final int WEB = 1;
@@ -164,7 +164,7 @@ class FailingProxiesTest {
         assertThat(at(4)).isEmpty();
     }
 
-    /** The node knows no VRRP roles here, so the lost address is its only sign of a failover. */
+    /** The node gets no VRRP roles in this test. It notices the failover only because the VIP leaves the host. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void the_alert_is_cleared_when_the_host_loses_the_VIP(boolean listsVip) {
@@ -175,7 +175,8 @@ class FailingProxiesTest {
         assertThat(at(2)).hasSize(1);
         host = Hosts.host();
         assertThat(at(3)).isEmpty();
-        fail(3, Failure.UNANSWERED, 4); // ignored, because clients need a moment to learn that the VIP has moved
+        // Failures just after the failover are ignored, because clients need a moment to learn that the VIP has moved.
+        fail(3, Failure.UNANSWERED, 4);
         assertThat(at(35)).isEmpty();
         fail(3, Failure.REFUSED, 36); // later failures count, because the VIP may still be routed to this host
         assertThat(at(37)).hasSize(1);
@@ -211,8 +212,9 @@ class FailingProxiesTest {
         assertThat(at(2)).isEmpty();
     }
 
+    /** With 16,000 targets, the counters are read every 8 seconds. Only then does a success clear the alert. */
     @Test
-    void the_counters_of_16000_targets_are_read_only_every_eight_seconds() {
+    void connection_counters_are_read_less_often_if_there_are_many_targets() {
         for (int target = 1; target <= 16_000; target++) {
             counts.connect(WEB, target, 1, 0);
         }

@@ -95,7 +95,7 @@ class MissingVipsTest {
         assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
     }
 
-    /** This holds only if the node's VRRP role has not changed in the meantime. */
+    /** The VIP counts as lost only if the node's VRRP role has not changed during the restart. */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {
         poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));

@@ -124,7 +124,9 @@ class RebalanceStopTest extends RebalanceFixture {
         }
     }
 
-    /** The status shows the running rebalance. The rebalance ends when its caller disconnects. */
+    /**
+     * Also checks that the status shows the first rebalance, and that this rebalance ends when its caller disconnects.
+     */
     @Test
     void a_running_rebalance_blocks_a_second_rebalance() throws IOException {
         open(500, 500, 0);

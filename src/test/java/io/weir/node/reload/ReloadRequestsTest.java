@@ -31,7 +31,7 @@ class ReloadRequestsTest {
         assertThat(begun).isEmpty();
     }
 
-    /** A request that arrives after {@code close()} is ignored. */
+    /** Also checks that a reload request after {@code close()} is ignored. */
     @Test
     void close_waits_for_the_running_reload() throws Exception {
         ReloadRequests requests = new ReloadRequests(this::reload).start();

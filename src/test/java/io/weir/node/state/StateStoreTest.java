@@ -236,8 +236,9 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void a_restart_keeps_drains_except_after_a_detach_and_a_switch_of_config_file(
+    void a_restart_keeps_drains_unless_the_new_process_is_a_different_weir_instance(
             String boot, String file, boolean isAdopted, boolean isKept) {
+        // The process is a different instance if all three hold: same boot, other config file, no pinned data path.
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));

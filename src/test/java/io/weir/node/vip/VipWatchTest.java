@@ -115,7 +115,7 @@ class VipWatchTest {
     }
 
     @Test
-    void a_restart_applies_pending_keepalived_messages_to_the_saved_vrrp_roles() throws Exception {
+    void a_restart_restores_the_saved_vrrp_roles_and_then_applies_unread_keepalived_messages() throws Exception {
         try (FileChannel keepalived = keepalived()) {
             try (VipWatch watch = watch()) {
                 send(keepalived, "INSTANCE \"clients\" BACKUP 100", "INSTANCE \"backends\" BACKUP 100");

@@ -46,8 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a peer's report about a flow. Ignores the report and returns false if the target's replies would match
-     * both the reported flow and an existing replica.
+     * Applies a peer's report about a flow. Returns false and ignores the report if the flow is ambiguous. A flow is
+     * ambiguous if its target's replies would also match an existing replica.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
@@ -152,7 +152,10 @@ final class Model {
         return true;
     }
 
-    /** Ends a UDP flow, and returns true, if its target may no longer serve it. Checks at most once per second. */
+    /**
+     * Ends a UDP flow if its target is no longer allowed to serve it. Returns whether the flow was ended. Each flow is
+     * checked at most once per second.
+     */
     private boolean leavesTarget(Side side, Reading packet, Flow flow) {
         if (memory.now - flow.asked < Setup.HZ) {
             return false;

@@ -36,8 +36,8 @@ class ModelTest {
     private static final int HISTORIES = 60;
     private static final int STEPS = 150;
     /**
-     * The maximum simulated duration of one packet sequence, in seconds. It keeps all time differences below 2^31
-     * jiffies, given that the tests use 1,000,000 jiffies per second.
+     * The maximum simulated duration of one packet sequence, in seconds. Time differences must stay below 2^31 jiffies.
+     * The tests use 1,000,000 jiffies per second, so that limit is about 2,147 seconds.
      */
     private static final double LONGEST_AGE = 2000;
 

@@ -54,8 +54,8 @@ record RandomSetups(Random random) {
     }
 
     /**
-     * Returns a random rate limit with a probability of 15 %, and otherwise no limit. The limit's token bucket gains a
-     * whole number of tokens per half second.
+     * Returns a random rate limit in 15 % of the calls, and otherwise no limit. The limit allows 1 or 2 connections per
+     * second, with a burst of 1 to 4.
      */
     private Optional<Rate> limit() {
         return chance(15)

@@ -134,7 +134,7 @@ class ExplainerTest {
     }
 
     @Test
-    void the_explain_command_does_not_mention_connection_limits_if_each_datagram_is_balanced_separately() {
+    void explain_does_not_mention_connection_limits_for_per_datagram_balancing() {
         Node node = new Node(PER_DATAGRAM, "");
         assertThat(node.explain("share", UDP, CLIENT, Choice.DATAGRAM, SOURCE))
                 .containsExactly("75.0 % to 10.0.0.1:80", "25.0 % to 10.0.0.2:80");
@@ -160,8 +160,9 @@ class ExplainerTest {
                 .contains(text);
     }
 
+    /** It does not mention failover for per-datagram UDP flows, because they are not replicated. */
     @Test
-    void the_failover_note_appears_only_for_replicated_full_nat_flows_in_a_BGP_cluster() {
+    void explain_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
@@ -173,7 +174,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_mentions_the_idle_reset_only_for_tcp_and_with_the_effective_timeout() {
+    void explain_says_when_an_idle_tcp_connection_will_be_reset() {
         Node node = new Node(":on-idle :reset :connection-timeout-sec 60", "");
         assertThat(node.explain("idle", TCP)).containsExactly("both ends are reset after 60 s without a packet");
         assertThat(node.explain("idle", UDP)).isEmpty();
@@ -184,7 +185,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_mentions_ipv4_ipv6_translation_if_the_client_and_the_NAT_address_differ_in_family() {
+    void explain_says_when_packets_are_translated_between_ipv4_and_ipv6() {
         Node node = new Node(FULL_NAT, "");
         assertThat(node.explain("source", TCP, "2001:db8:1::7", Choice.HASH, SOURCE))
                 .containsExactly("the target sees 10.9.0.1; packets are translated from IPv6 to IPv4");
