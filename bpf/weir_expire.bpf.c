@@ -147,7 +147,10 @@ __noinline bool load_if_failed(__u32 id)
 	return true;
 }
 
-/* Frees a half-open flow that has timed out. If its handshake has failed, counts the failure for the flow's target. */
+/*
+ * Frees a half-open flow that has timed out. An incomplete handshake counts as a timeout of the target, unless the flow
+ * has an ANSWERED_* flag. A direct server return flow starts with such a flag.
+ */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
 	const __u32 proxy = flow_proxy(flow), target = flow->target; /* read before the record is freed */

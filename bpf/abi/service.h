@@ -130,8 +130,8 @@ WEIR_ASSERT_SIZE(struct answer, 2176);
  * The bits of the port filter, a bitmap of the ports that Weir uses. Weir handles a packet only if it goes to a
  * listener's port or comes from a target's port. Other packets need no further map lookups.
  *
- * Each port has four bits, so a 64-bit word holds 16 ports. A port's bits are in word (port / 16), and start at bit 4 *
- * (port % 16). A target that is configured without a port uses the bits of port 0.
+ * Each port has four bits, so a 64-bit word holds 16 ports. A port's bits are in word (port / 16), and start at bit
+ * 4 * (port % 16). A target that is configured without a port uses the bits of port 0.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

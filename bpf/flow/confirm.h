@@ -176,8 +176,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
 	/*
-	 * "states" has a bit for each state that the flows from this client address and port may be in. If all these
-	 * flows are half open, there is no conflict to search for.
+	 * entry_scan_tags() sets "states" to HALF_OPEN if this half-open flow is the only flow from its client address
+	 * and port. There is then no conflict to search for.
 	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;

@@ -223,7 +223,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return delayedBindingRefusal;
     }
 
-    /** Adapts the data path to changed interfaces or routes. This also invalidates the cached next hops. */
+    /**
+     * Adapts the data path to changed interfaces or routes. This also invalidates the cached next hops. While no Weir
+     * process runs, the data path refreshes the next hops every second.
+     */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {

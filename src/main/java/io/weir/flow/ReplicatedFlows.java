@@ -48,7 +48,7 @@ final class ReplicatedFlows {
     /**
      * The number of flow hashes kept for one peer is at most this factor times the replica table's size. A peer with
      * more flows counts as out of sync. This node requests the missing flows only after the number of hashes has fallen
-     * below the limit again.
+     * to 15/16 of the limit.
      */
     private static final int CAPACITY_FACTOR = 2;
 

@@ -12,8 +12,8 @@ public record Group(List<Target> targets) {
     public static final int MAX_TARGETS = 1024;
 
     /**
-     * In a group of at most this many targets, the weights are probably meant as percentages. Weir may then warn if
-     * they do not sum to 100, but still accepts them.
+     * In a group of at most this many targets, users often mean the weights as percentages. Weights need not sum to
+     * 100, but Weir prints a note if the sum in such a group narrowly misses 100.
      */
     public static final int MAX_PERCENT_TARGETS = 8;
 

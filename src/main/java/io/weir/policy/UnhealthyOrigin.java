@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Tells why a target counts as unhealthy although it has not failed a check on this node. Such a target gets new
+ * Tells why a target counts as unhealthy although this node's own checks do not say so. Such a target gets new
  * connections only if its group has no healthy target left.
  */
 public enum UnhealthyOrigin {

@@ -121,7 +121,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void route_localnet_is_enabled_only_while_a_loopback_target_needs_it() throws Exception {
+    void route_localnet_is_enabled_for_a_loopback_target_and_disabled_on_detach() throws Exception {
         inside(() -> {
             String localnet = "cat /proc/sys/net/ipv4/conf/front/route_localnet";
             try (KernelDataplane dataplane = open(settings)) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests attaching the data path with clsact filters. Kernels without TCX need these filters, which have no pins. */
+/** Tests attaching the data path with clsact filters. Kernels without TCX need them. They cannot be pinned. */
 @LabTest
 class TcFiltersTest {
 

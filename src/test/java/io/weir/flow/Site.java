@@ -228,8 +228,8 @@ final class Site {
     }
 
     /**
-     * Picks a target for a new connection. Some TCP connections simulate SNI routing. Their flows all have the same
-     * target, and differ only in a random TCP sequence offset. So the test can tell them apart only by that offset.
+     * Picks a target for a new connection. Some TCP connections simulate SNI routing. They all get the same target, so
+     * only a random TCP sequence offset distinguishes their {@link Way} values.
      */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP

@@ -53,6 +53,7 @@ class BgpTest {
         }
     }
 
+    /** The connections use full NAT. One node goes on standby and returns, and then the other node loses power. */
     @Test
     @Order(1)
     void connections_survive_the_loss_of_a_node_if_bgp_routes_their_NAT_source_addresses() throws Exception {
@@ -242,6 +243,7 @@ class BgpTest {
         }
     }
 
+    /** Also checks that all connections survive route changes while the node is alive. */
     @Test
     @Tag("slow")
     void a_dying_node_breaks_only_connections_that_use_its_own_address_for_NAT() throws Exception {

@@ -64,8 +64,8 @@ abstract class DashboardStatisticsCases {
     }
 
     /**
-     * Fakes a target's counters: {@code open} open connections, {@code 10 * open} connections in total, {@code 2000 *
-     * open} bytes in and {@code 1000 * open} bytes out.
+     * Fakes a target's counters: {@code open} open connections, {@code 10 * open} connections in total,
+     * {@code 2000 * open} bytes in and {@code 1000 * open} bytes out.
      */
     private void count(String proxy, String target, int open) {
         Snapshot.ProxyStatus status = rig.operations.status().proxy(proxy).orElseThrow();

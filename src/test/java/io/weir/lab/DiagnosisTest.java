@@ -348,7 +348,7 @@ class DiagnosisTest extends TraceCases {
 
     @Test
     @Order(11)
-    void a_silent_target_raises_an_alarm_with_sni_or_proxy_protocol_until_a_connection_succeeds()
+    void a_silent_target_behind_sni_or_proxy_protocol_is_a_problem_until_a_connection_succeeds()
             throws IOException {
         Host server = site.serverHost(1);
         Tenant.start(server, "web1", 101);

@@ -32,8 +32,8 @@ abstract class HealthCases {
     /** Also checks that the server regains its weight in steps after it is restarted. */
     @Test
     void a_killed_server_gets_no_connections_once_its_health_checks_fail() {
-        // A recovering server regains its weight in steps, and the test must observe each step. Make each step last 3
-        // s, so that a stall on a busy machine cannot hide one.
+        // A recovering server regains its weight in steps, and the test must observe each step. Make each step last
+        // 3 seconds, so that a stall on a busy machine cannot hide one.
         ControlSite control =
                 shared.withNewService(2, "", settings("").replace(":recovery-step-sec 1", ":recovery-step-sec 3"));
         Console console = control.console();

@@ -92,8 +92,8 @@ final class Weir {
     }
 
     /**
-     * Returns the number of packets traced in the current second, as counted by the trace's rate limiter. The counter
-     * is not cleared when traffic stops, so the value may belong to an earlier second.
+     * Returns how many packets the trace's rate limiter has counted in one second. That is normally the current second.
+     * But the counter is not cleared when traffic stops, so the value may belong to an earlier second.
      */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");

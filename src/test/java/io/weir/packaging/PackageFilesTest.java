@@ -56,6 +56,7 @@ class PackageFilesTest {
                 .isEqualTo(offered + "\n");
     }
 
+    /** Also checks that the page weir.edn(5) does not refer to text "above" or "below". */
     @Test
     void the_manual_pages_describe_the_installed_files_and_the_configuration_keys() {
         assertThat(files.resolve("weir.8"))

@@ -10,10 +10,10 @@ record Address(int net, int host) {
     /** The network of the router and the nodes. */
     static final int FRONT = 1;
 
-    /** The network of the VIPs in scenarios with BGP. */
+    /** The network of the servers, unless all hosts are on one switch. */
     static final int BACK = 2;
 
-    /** The network of the nodes' source NAT addresses in scenarios with {@link Feature#SOURCE_NETWORKS}. */
+    /** The network of the VIPs in scenarios with BGP. */
     static final int ROUTED = 3;
 
     /** The network of the source addresses for full NAT, which BGP announces. */

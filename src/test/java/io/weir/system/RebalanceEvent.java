@@ -201,9 +201,9 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns the connections that this event opened to the proxy before {@code time} and that are still open. With
-     * VRRP, they all pass through the master. With BGP, the test cannot tell which node carries which connection, so
-     * the list is empty.
+     * Returns this event's connections to the proxy that have been open on the VRRP master since {@code time}. Skips
+     * the connections whose client runs on a node. With BGP, the test cannot tell which node carries which connection,
+     * so the list is empty.
      */
     private List<Connection> keptSince(double time, String proxy) {
         return extra.stream()

@@ -108,7 +108,7 @@ final class Trial {
         history.log("the nodes are ready");
         List<Service> services = site.scenario.services();
         services.forEach(new Pools(site)::restore);
-        if (!site.scenario.releasedKeysOnly()) { // earlier releases do not report servers that refuse all clients
+        if (!site.scenario.releasedKeysOnly()) { // earlier releases do not report the problem "connections_fail"
             new ClosedFirewalls(site, traffic).happen();
         }
         services.stream()

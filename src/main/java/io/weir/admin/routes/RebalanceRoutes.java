@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 /**
  * HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request.
  *
- * <p>If the caller stops reading the response but stays connected, the rebalance ends only when the request times out
- * after 30 s. Until then, the rebalance keeps steering new connections to the underloaded targets.
+ * <p>A rebalance steers new connections to the underloaded targets. If the caller stops reading the response but stays
+ * connected, this steering can continue for 30 s, until the request times out.
  */
 record RebalanceRoutes(ManagedNode node, EventStreams events) {
 

@@ -72,7 +72,7 @@ public final class StatusRoutes {
      * @param hellos nonzero counts of TLS hellos by outcome; at most 100 ms old
      * @param vips this node's VRRP roles, from keepalived
      * @param announcements the VIPs, if the node uses BGP
-     * @param sourceAnnouncements the prefixes of source NAT addresses to announce, if the node uses BGP
+     * @param sourceAnnouncements the source NAT networks and this node's addresses in them, if the node uses BGP
      * @param bgpSessions BIRD's sessions
      * @param sources the source addresses that targets see instead of the clients'
      * @param obstacles host settings that block traffic, and how to fix them; at most 30 s old

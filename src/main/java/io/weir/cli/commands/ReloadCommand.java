@@ -46,7 +46,7 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API. If that fails, sends SIGHUP, which needs no credentials.
+     * Reloads through the admin API. If the CLI cannot use the API, it sends SIGHUP, which needs no credentials.
      *
      * <p>The fallback is needed because the CLI reads its API key and certificate from the configuration file. The user
      * has just edited that file. The edit may have removed these credentials, or replaced them with ones that the node

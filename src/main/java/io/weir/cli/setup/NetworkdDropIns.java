@@ -32,7 +32,7 @@ final class NetworkdDropIns {
     private final Map<Path, String> files = new TreeMap<>();
 
     /**
-     * Finds the interface drop-ins that an earlier setup wrote, and plans to overwrite each with an empty file. This
+     * Finds the interface drop-ins that an earlier setup wrote, and plans to reduce each to its header comment. This
      * removes the addresses of the earlier setup.
      */
     NetworkdDropIns(Path etc) {

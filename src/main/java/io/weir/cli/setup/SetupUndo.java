@@ -78,8 +78,8 @@ public final class SetupUndo {
                 stale.addAll(files.services());
             }
         });
-        // If the undo restores keepalived.conf, discard the stored VRRP roles. keepalived reports them again when it
-        // starts.
+        // If the undo restores or removes keepalived.conf, discard the stored VRRP roles. keepalived reports them again
+        // when it starts.
         if (record.copies().containsKey(fileOf("keepalived"))) {
             stale.add(files.roles());
         }
@@ -158,8 +158,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // keepalived takes the VIPs if its check script "weir-ready" succeeds. That script succeeds even if Weir has no
-        // proxies. So after the undo, this host could hold VIPs that nothing serves.
+        // keepalived may take the VIPs if its check script "weir-ready" succeeds. That script succeeds even if Weir has
+        // no proxies. So after the undo, this host could hold VIPs that nothing serves.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."

@@ -77,7 +77,8 @@ public final class FactExchange {
      * change on a peer overrides it. Call this method before any other. The engine receives the restored state when
      * {@link #configured} is first called.
      *
-     * @param draining the peers that a drain must wait for, because they may still have connections to the target
+     * @param draining the peers that may still have connections to a draining target. The drain waits for these peers
+     *     to rejoin
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -141,7 +142,7 @@ public final class FactExchange {
         learned(facts); // send the overrides to the local engine too, so that they replace any older queued ones
     }
 
-    /** Stores a target's state. Returns false if the limit for targets that are not configured here is reached. */
+    /** Stores a target's state. Returns false if the target is not configured here and the store is full. */
     private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
         return counters.count(store.put(key, fact, 0, clock.now())) != FactStore.Outcome.NO_ROOM;
     }

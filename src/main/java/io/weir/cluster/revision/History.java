@@ -138,7 +138,8 @@ public record History(Map<String, Header> all) {
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
         // If the chain has its maximum length, its ancestors may have been pruned. In that case, also compare creation
-        // times. A revision cannot be an ancestor if it is newer than the chain's oldest revision.
+        // times. A revision cannot be an ancestor if it is newer than the chain's oldest revision. Initial revisions,
+        // which have no parent, are exempt from this comparison.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();

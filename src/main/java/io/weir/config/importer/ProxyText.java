@@ -86,8 +86,9 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // keepalived, HAProxy and nginx refuse a client if no server is available. Make Weir do the same. This can
-        // happen if all servers fail their health checks, if there is no default pool, or if a route has no pool.
+        // keepalived, HAProxy and nginx refuse a client if no server is available. Make Weir do the same.
+        // A client can be left without a server if all servers fail their health checks, if there is no default pool,
+        // or if a route has no pool.
         if (targets.isChecked
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())

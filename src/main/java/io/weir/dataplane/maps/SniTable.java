@@ -49,7 +49,7 @@ final class SniTable {
 
     /**
      * Notes that a listener was removed. Its proxy may be gone too, and may have left SNI counters behind. Those
-     * counters are deleted the next time that an SNI route is added or removed.
+     * counters are deleted by {@link #forgetOrphans}, at the latest when an SNI route is next added or removed.
      *
      * <p>One such cleanup is enough for a whole configuration change, because the change removes listeners first and
      * routes afterwards.

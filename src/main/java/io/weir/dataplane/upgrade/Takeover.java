@@ -291,8 +291,8 @@ public final class Takeover implements AutoCloseable {
 
     /**
      * Frees deleted and timed-out flows, so that the remaining flows fit into a smaller table. The expiry timer frees
-     * such flows early only when the table is nearly full. So this method temporarily sets the high watermark to 0,
-     * which makes the table look full.
+     * such flows early only when the table is at least half full. So this method temporarily sets the high watermark to
+     * 0, which makes the table look full.
      *
      * <p>Returns as soon as at most {@code room} flows are left, the whole table was scanned, or 20 seconds have
      * passed.

@@ -119,9 +119,9 @@ public record Retirements(
     /**
      * Returns the attachments of the interfaces that stay attached only for old connections, by interface name.
      *
-     * <p>These interfaces do not switch to a newly configured XDP mode, because their drivers might not support it. The
-     * new configuration would then fail because of an interface that it does not even use. They do switch to {@code
-     * AUTO} or {@code TC}, which work with every driver.
+     * <p>These interfaces switch to a newly configured XDP mode only if it is {@code AUTO} or {@code TC}, which work
+     * with every driver. A driver might refuse any other mode. The new configuration would then fail because of an
+     * interface that it does not even use.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.desired().orElseThrow().settings().xdpMode();

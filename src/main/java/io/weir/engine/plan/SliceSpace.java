@@ -9,10 +9,7 @@ import java.util.OptionalInt;
 /** A first-fit allocator for the BPF array that holds all Maglev tables. */
 final class SliceSpace {
 
-    /**
-     * A large Maglev table is refused if it would raise the number of used entries above this limit. The remaining
-     * entries are reserved for small tables.
-     */
+    /** The number of entries in the BPF array of Maglev slots (see bpf/abi/config_maps.h). */
     static final int CAPACITY = 4_194_304;
 
     /** A large Maglev table is added only if at most this many entries are then in use. Small tables get the rest. */

@@ -8,8 +8,8 @@ public enum TableOrder {
     /** Maglev hashing of the targets' addresses without ports, so that a client gets the same host in all groups. */
     BY_HOST,
     /**
-     * Weighted round robin. The least-connections algorithm also uses this order, because it matches the weights
-     * exactly.
+     * Weighted round robin. This order matches the weights exactly, which is why the least-connections algorithm uses
+     * it too.
      */
     ROUND_ROBIN
 }

@@ -133,8 +133,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Forgets a proxy's failed connections if this host has lost the proxy's VIP. Otherwise the warning would stay:
-     * only a successful connection clears it, and this host gets no more connections to that VIP.
+     * Forgets a proxy's failed connections if this host has lost the proxy's VIP. This host gets no more connections to
+     * that VIP, so no successful connection could clear the warning. It would stay until the failures are too old.
      *
      * <p>This method watches the host's addresses, because the node may not know its VRRP roles. A lost address is then
      * the only sign of a failover.

@@ -97,8 +97,8 @@ final class TargetPool {
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
         // Keep the old weights while the same targets are underloaded, so that the lookup table need not be rebuilt.
-        // The old weights remain correct: new connections follow them, so every target's shortfall shrinks by the same
-        // factor.
+        // The old weights remain correct. With least connections, they are the targets' normal weights. Otherwise they
+        // are the targets' shortfalls, and new connections shrink every shortfall by the same factor.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

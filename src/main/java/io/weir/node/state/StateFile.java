@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file of {@link StateLines}, which is replaced atomically. Its first line is {@code weir-state} and the format
- * version. The next two lines hold the {@link Origin}. The last line is {@code end}; a file without that line is
- * truncated.
+ * version. The next two lines hold the {@link Origin}. The last line is {@code end}. A file without that line is
+ * incomplete.
  */
 final class StateFile {
 

@@ -172,9 +172,9 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write "observations" only after "decisions". Just after an upgrade, the old "observations" file can be the
-        // only record of the draining targets. If it were overwritten first, a crash between the two writes would lose
-        // that record.
+        // Write the health file (observations) only after the file with the drains (decisions). Just after an upgrade,
+        // the old health file can be the only record of the draining targets. If it were overwritten first, a crash
+        // between the two writes would lose that record.
         observations.write(observationsOf(state));
     }
 

@@ -40,7 +40,7 @@ class SetupNodesAsBackendsTest extends SetupFixture {
     }
 
     @Test
-    void setup_requires_a_source_address_if_a_node_is_a_backend_outside_the_vip_subnet() {
+    void setup_requires_a_source_address_if_the_backend_and_the_vip_are_on_different_interfaces() {
         String pair = "--mode full-nat --vip 192.0.2.80 -t 10.0.0.251 --peer 10.0.0.252";
         assertThat(setup(pair)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains("with --source-address");

@@ -153,9 +153,8 @@ class DividedChecksTest extends FactExchangeFixture {
                         fact -> assertThat(((SharedFact.Health) fact).healthy()).isTrue());
     }
 
-    /** Covers only the case in which the healthy result is the peer's first result for the target. */
     @Test
-    void a_healthy_result_from_a_peer_does_not_override_a_failed_local_check() {
+    void the_first_healthy_result_from_a_peer_does_not_override_a_failed_local_check() {
         FactExchange exchange = exchange(SHARING);
         exchange.decided(List.of(new Decision.Checked(TARGET, false, "timeout")), at(1));
         exchange.received(

@@ -25,7 +25,7 @@ class SysctlsTest {
     }
 
     @Test
-    void a_sysctl_error_suggests_a_volume_mount_only_if_proc_sys_is_read_only() {
+    void a_sysctl_error_suggests_a_volume_mount_only_if_the_containers_own_proc_sys_is_read_only() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");
         assertThat(Sysctls.refused(OWN, SETTING, readOnly))
                 .hasMessageContainingAll("net.ipv4.conf.eth0.forwarding", "--volume /proc/sys/net:/host/proc/sys/net");

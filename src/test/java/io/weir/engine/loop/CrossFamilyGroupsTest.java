@@ -83,7 +83,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void ipv6_clients_switch_to_ipv6_once_dns_returns_an_ipv6_target() {
+    void ipv6_clients_are_sent_to_an_ipv6_target_once_dns_returns_one() {
         resolve(V4);
         apply("web: eth0 80 tcp -> app.example:80", Optional.of(true));
         assertThat(hosts(Family.V6)).containsOnly(V4);

@@ -58,7 +58,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_new_master_quickly_takes_the_addresses_back_if_it_loses_them() {
+    void a_master_quickly_retakes_addresses_that_it_loses_just_after_a_failover() {
         runUntil(1);
         isHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");

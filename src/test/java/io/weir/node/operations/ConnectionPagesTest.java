@@ -177,7 +177,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void requesting_a_page_again_causes_no_extra_flow_table_scan() {
+    void requesting_each_page_twice_needs_only_two_flow_table_scans() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

@@ -71,7 +71,7 @@ class MissingVipsTest {
 
     /** The removed VIP is outside the host's subnets. Such a VIP is routed to the host, and need not be assigned. */
     @Test
-    void a_VIP_is_not_reported_as_lost_when_it_is_removed_from_the_loopback_interface() {
+    void a_routed_VIP_is_not_reported_as_lost_when_it_is_removed_from_the_loopback_interface() {
         HostAddresses host = host(VIP);
         Set<IpAddress> all = Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED), IpAddress.parse(Hosts.OWN));
         poll(SINGLE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
