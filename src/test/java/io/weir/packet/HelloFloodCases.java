@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.Reason;
+import io.weir.packet.Hellos.Outcome;
+import io.weir.packet.Transport.Tcp;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests how SNI routing withstands floods: its SYN cookies, and evictions from the table of waiting connections. These
+ * tests run on the data path of {@link HelloTest}.
+ */
+abstract class HelloFloodCases extends HelloFixture {
+
+    @Test
+    void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
+        // The test also checks that the flood creates no half-open flows and no waiting connections.
+        times(1, random -> {
+            Caller established = new Caller(story);
+            Caller waiting = established.next();
+            established.connects();
+            waiting.opens();
+            Caller forger = new Caller(story);
+            for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
+                forger.isn = 1_000_000 + random.nextInt(1 << 30);
+                forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
+                // Forge only a few ACKs. Each has a 1 in 2^24 chance of containing a valid SYN cookie by accident,
+                // which would make the test fail.
+                if (forger.port % 200 < 2) {
+                    pass(forger.hello());
+                }
+            }
+            assertThat(path.hellos().waiting()).hasSize(1);
+            assertThat(path.tables().read().halfOpen()).isEmpty();
+            established.talks();
+            waiting.calls(waiting.hello(), Outcome.ROUTED);
+            waiting.isAnswered();
+        });
+    }
+
+    @Test
+    void a_full_client_hello_table_evicts_its_oldest_connections_and_counts_the_evictions() {
+        times(1, random -> {
+            int silent = 4 * Hellos.PLACES;
+            holdPlaces(10_000, silent);
+            assertThat(path.hellos().waiting()).hasSize(Hellos.PLACES);
+            Caller caller = new Caller(story);
+            assertThat(path.hellos().counted()).hasSize(silent - Hellos.PLACES).containsOnly(Outcome.EVICTED);
+            caller.getsCookie();
+            caller.calls(story.client(caller.hello()).reading(Outcome.ROUTED).reading(Outcome.EVICTED));
+            holdPlaces(30_000, 500);
+            assertThat(path.hellos().counted()).hasSize(500);
+            caller.isAnswered();
+
+            path.hellos().age(3);
+            List<Integer> woken = new ArrayList<>();
+            for (int tick = 0; tick < 20; tick++) {
+                path.hellos().tick();
+                path.hellos().fed().forEach(frame -> woken.add(Tcp.in(frame).sourcePort()));
+            }
+            assertThat(Set.copyOf(woken))
+                    .as("woken by the ticks of a second")
+                    .hasSize(Hellos.PLACES - 1)
+                    .hasSameSizeAs(woken);
+        });
+    }
+
+    @Test
+    void an_evicted_connection_is_reset_unless_the_client_resends_its_whole_client_hello() {
+        // An eviction discards the part of the ClientHello that the data path has buffered.
+        times(1, random -> {
+            Caller reading = new Caller(story);
+            Caller calling = reading.next();
+            Caller repeating = calling.next();
+            int end = reading.stream.length;
+            // Evict one connection at a time. The data path remembers evicted connections in a small hash table, where
+            // a second eviction could overwrite the entry of the first.
+            givesWayAfter(reading, 50, () -> {});
+            story.client(reading.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, reading.reset());
+
+            givesWayAfter(calling, 50, () -> calling.calls(calling.bytes(50, end), Outcome.ROUTED));
+            story.client(calling.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, calling.reset());
+            assertThat(path.tables().read().halfOpen()).isEmpty();
+
+            givesWayAfter(repeating, 50, () -> {});
+            repeating.calls(
+                    story.client(repeating.hello()).reading(Outcome.ROUTED).reading(Outcome.EVICTED));
+            repeating.isAnswered();
+        });
+    }
+
+    /**
+     * Sends part of a ClientHello and runs {@code then}. Next, fills the table of waiting connections, so that this
+     * connection is evicted.
+     */
+    private void givesWayAfter(Caller caller, int bytes, Runnable then) {
+        path.hellos().clear();
+        caller.opens();
+        caller.isAcknowledged(caller.bytes(0, bytes), bytes);
+        then.run();
+        holdPlaces(10_000, 4 * Hellos.PLACES);
+        assertThat(path.hellos().counted()).containsOnly(Outcome.EVICTED);
+    }
+
+    @Test
+    void expired_altered_and_stolen_syn_cookies_are_rejected() {
+        times(1, random -> {
+            Caller caller = new Caller(story);
+            Caller late = caller.next();
+            path.hellos().enterPeriod(100);
+            caller.getsCookie();
+            late.getsCookie();
+            path.hellos().enterPeriod(101);
+            Caller thief = late.next();
+            thief.cookie = caller.cookie;
+            pass(thief.hello());
+            thief.port = caller.port;
+            for (int bit = 0; bit < Integer.SIZE; bit++) {
+                thief.cookie = caller.cookie ^ (1 << bit);
+                pass(thief.hello());
+            }
+            assertThat(path.hellos().waiting()).isEmpty();
+            caller.calls(caller.hello(), Outcome.ROUTED);
+            path.hellos().enterPeriod(102);
+            pass(late.hello());
+            assertThat(path.hellos().counted()).isEmpty();
+        });
+    }
+
+    @Test
+    void a_syn_cookie_stays_valid_for_the_whole_client_hello_timeout() {
+        times(1, random -> {
+            Caller caller = new Caller(story);
+            path.hellos().configure(8 * 32_000, true); // set the ClientHello timeout to 8 default SYN cookie periods
+            path.hellos().enterPeriod(800);
+            caller.getsCookie();
+            path.hellos().enterPeriod(808);
+            caller.calls(caller.hello(), Outcome.ROUTED);
+        });
+    }
+
+    private void holdPlaces(int firstPort, int count) {
+        Caller silent = new Caller(story);
+        for (silent.port = firstPort; silent.port < firstPort + count; silent.port++) {
+            silent.cookie = Tcp.in(pass(silent.syn())).sequence();
+            pass(silent.bytes(0, 0));
+        }
+    }
+
+    private static byte[] pass(Packet packet) {
+        return path.pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0).frame();
+    }
+}
