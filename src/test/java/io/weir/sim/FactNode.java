@@ -16,7 +16,6 @@ import io.weir.model.Cluster.Sync;
 import io.weir.model.Desired;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
-import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack;
@@ -25,7 +24,6 @@ import io.weir.policy.SharedFact.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,12 +48,11 @@ final class FactNode implements Process {
     private final FactPlan plan;
     private final FactExchange exchange;
     private final FoldingNode engine;
+    private final FactInvariants invariants;
     private final List<Command> commands = new ArrayList<>();
     private final Map<ProxyTarget, HealthTrack> tracks = new TreeMap<>();
     private final Map<ProxyTarget, HealthTrack.Status> lastReported = new HashMap<>();
     private final Map<ProxyTarget, Long> connections = new TreeMap<>();
-    private final Map<ProxyTarget, SharedFact.Drain> seenDrains = new HashMap<>();
-    private final Set<ProxyTarget> hasFailed = new HashSet<>();
     private final Map<NodeId, Long> claims = new TreeMap<>();
     private Map<ProxyTarget, SharedFact.Health> reported = Map.of();
     private Desired desired;
@@ -69,6 +66,7 @@ final class FactNode implements Process {
     FactNode(Host host, FactPlan plan) {
         this.host = host;
         this.plan = plan;
+        this.invariants = new FactInvariants(this, host.id(), plan.world());
         this.desired = plan.desired(host.id());
         this.sync = plan.sync(host.id());
         this.engine = new FoldingNode(new Outbox() {
@@ -139,7 +137,7 @@ final class FactNode implements Process {
 
     /** Broadcasts an operator's decision to all peers. */
     void broadcast(Decision decision) {
-        require(exchange.broadcast(decision, readClock()), "an operator's decision is broadcast", decision);
+        invariants.require(exchange.broadcast(decision, readClock()), "an operator's decision is broadcast", decision);
         runIfUpdated();
     }
 
@@ -216,7 +214,7 @@ final class FactNode implements Process {
             hasMail = false;
             engine.turn(List.of(), Optional.empty(), host.now());
         }
-        checkConsistency();
+        invariants.checkConsistency(tracks.keySet());
         checkReported();
     }
 
@@ -247,7 +245,7 @@ final class FactNode implements Process {
             boolean good = plan.reaches(host.id(), target);
             HealthTrack after = track.after(good, host.now());
             if (!good) {
-                hasFailed.add(target);
+                invariants.recordFailure(target);
                 engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
             }
             if (after.status() != lastReported.getOrDefault(target, HealthTrack.Status.UNKNOWN)) {
@@ -297,7 +295,7 @@ final class FactNode implements Process {
             } else if (exchange.isReady()
                     && engine.serves(target)
                     && host.random().nextInt(4) == 0) {
-                require(!knowsDrain(target), "no new connection goes to a target that is known to be drained", target);
+                invariants.checkNewConnection(target);
                 connections.merge(target, 1L, Long::sum);
             }
         }
@@ -320,87 +318,12 @@ final class FactNode implements Process {
                 .isPresent();
     }
 
-    private boolean knowsDrain(ProxyTarget target) {
-        return fact(target, Kind.DRAIN)
-                .map(fact -> ((SharedFact.Drain) fact).isDrained())
-                .orElse(false);
-    }
-
     /**
      * Returns one kind of cluster-wide state of a target, such as its health. Returns empty if this node is configured
      * not to share that kind of state.
      */
-    private Optional<SharedFact> fact(ProxyTarget target, Kind kind) {
+    Optional<SharedFact> fact(ProxyTarget target, Kind kind) {
         return exchange.fact(new FactKey(target, kind)).filter(_ -> shares(kind));
-    }
-
-    private void checkConsistency() {
-        for (ProxyTarget target : tracks.keySet()) {
-            for (Kind kind : Kind.values()) {
-                fact(target, kind).ifPresent(fact -> checkFact(target, fact));
-            }
-        }
-    }
-
-    private void checkFact(ProxyTarget target, SharedFact fact) {
-        switch (fact) {
-            case SharedFact.Health health -> {
-                HealthTrack.Status own = engine.checks().status(target);
-                boolean isReported =
-                        health.byHand() || engine.checks().awaitingCheck().containsKey(target);
-                require(
-                        isHealthy(target) == (isReported ? health.healthy() : own == HealthTrack.Status.HEALTHY),
-                        "a target is as healthy as this node finds it, unless an operator or a new failure says otherwise",
-                        target,
-                        fact,
-                        own);
-            }
-            case SharedFact.Forced forced ->
-                require(
-                        Optional.ofNullable(engine.conditions().forced().get(target))
-                                .equals(forced.healthy()),
-                        "what is forced is forced",
-                        target,
-                        fact);
-            case SharedFact.Circuit circuit -> {
-                require(
-                        circuit.open()
-                                || engine.circuit(target) instanceof Circuit.Closed
-                                || hasFailed.contains(target)
-                                        && !engine.conditions().circuit(target).isHeld(),
-                        "a circuit that was closed is closed, unless this node's own checks have opened it",
-                        target,
-                        fact,
-                        engine.circuit(target));
-                require(
-                        !circuit.open() || !(engine.circuit(target) instanceof Circuit.Closed),
-                        "a circuit that was opened is not closed",
-                        target,
-                        fact);
-            }
-            case SharedFact.Drain drain -> {
-                require(
-                        engine.conditions().isDrained(target) == drain.isDrained(),
-                        "what is drained is drained",
-                        target,
-                        fact);
-                Optional.ofNullable(seenDrains.put(target, drain))
-                        .flatMap(SharedFact.Drain::undone)
-                        .ifPresent(undone -> require(
-                                drain.undone().isPresent()
-                                        && drain.undone().get().compareTo(undone) >= 0,
-                                "a drain that was taken back stays so",
-                                target,
-                                fact));
-            }
-        }
-    }
-
-    private void require(boolean is, String sentence, Object... found) {
-        if (!is) {
-            throw new AssertionError("at " + plan.world().time() + " ms on " + host.id() + ", it is not true that "
-                    + sentence + ": " + List.of(found) + plan.world().history());
-        }
     }
 
     @Override

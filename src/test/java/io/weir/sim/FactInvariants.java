@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.sim;
+
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Circuit;
+import io.weir.policy.HealthTrack;
+import io.weir.policy.SharedFact;
+import io.weir.policy.SharedFact.Kind;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Asserts that the engine of one {@link FactNode} matches the target state that the cluster shares. */
+final class FactInvariants {
+
+    private final FactNode node;
+    private final NodeId id;
+    private final World world;
+    private final Map<ProxyTarget, SharedFact.Drain> seenDrains = new HashMap<>();
+    private final Set<ProxyTarget> hasFailed = new HashSet<>();
+
+    FactInvariants(FactNode node, NodeId id, World world) {
+        this.node = node;
+        this.id = id;
+        this.world = world;
+    }
+
+    /** Records that one of the node's own health checks has failed, which may open the target's circuit. */
+    void recordFailure(ProxyTarget target) {
+        hasFailed.add(target);
+    }
+
+    void checkNewConnection(ProxyTarget target) {
+        require(!knowsDrain(target), "no new connection goes to a target that is known to be drained", target);
+    }
+
+    private boolean knowsDrain(ProxyTarget target) {
+        return node.fact(target, Kind.DRAIN)
+                .map(fact -> ((SharedFact.Drain) fact).isDrained())
+                .orElse(false);
+    }
+
+    void checkConsistency(Set<ProxyTarget> targets) {
+        for (ProxyTarget target : targets) {
+            for (Kind kind : Kind.values()) {
+                node.fact(target, kind).ifPresent(fact -> checkFact(target, fact));
+            }
+        }
+    }
+
+    private void checkFact(ProxyTarget target, SharedFact fact) {
+        switch (fact) {
+            case SharedFact.Health health -> {
+                HealthTrack.Status own = node.engine().checks().status(target);
+                boolean isReported =
+                        health.byHand() || node.engine().checks().awaitingCheck().containsKey(target);
+                require(
+                        node.isHealthy(target) == (isReported ? health.healthy() : own == HealthTrack.Status.HEALTHY),
+                        "a target is as healthy as this node finds it, unless an operator or a new failure says otherwise",
+                        target,
+                        fact,
+                        own);
+            }
+            case SharedFact.Forced forced ->
+                require(
+                        Optional.ofNullable(node.engine().conditions().forced().get(target))
+                                .equals(forced.healthy()),
+                        "what is forced is forced",
+                        target,
+                        fact);
+            case SharedFact.Circuit circuit -> {
+                require(
+                        circuit.open()
+                                || node.engine().circuit(target) instanceof Circuit.Closed
+                                || hasFailed.contains(target)
+                                        && !node.engine().conditions().circuit(target).isHeld(),
+                        "a circuit that was closed is closed, unless this node's own checks have opened it",
+                        target,
+                        fact,
+                        node.engine().circuit(target));
+                require(
+                        !circuit.open() || !(node.engine().circuit(target) instanceof Circuit.Closed),
+                        "a circuit that was opened is not closed",
+                        target,
+                        fact);
+            }
+            case SharedFact.Drain drain -> {
+                require(
+                        node.engine().conditions().isDrained(target) == drain.isDrained(),
+                        "what is drained is drained",
+                        target,
+                        fact);
+                Optional.ofNullable(seenDrains.put(target, drain))
+                        .flatMap(SharedFact.Drain::undone)
+                        .ifPresent(undone -> require(
+                                drain.undone().isPresent()
+                                        && drain.undone().get().compareTo(undone) >= 0,
+                                "a drain that was taken back stays so",
+                                target,
+                                fact));
+            }
+        }
+    }
+
+    void require(boolean is, String sentence, Object... found) {
+        if (!is) {
+            throw new AssertionError("at " + world.time() + " ms on " + id + ", it is not true that " + sentence + ": "
+                    + List.of(found) + world.history());
+        }
+    }
+}
