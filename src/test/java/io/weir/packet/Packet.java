@@ -2,8 +2,6 @@ package io.weir.packet;
 
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
-import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -40,11 +38,6 @@ public record Packet(
     public static final int FRAGMENT = 44;
     public static final int AUTHENTICATION = 51;
     public static final int DESTINATION = 60;
-
-    private static final int ETHERTYPE_IPV4 = 0x0800;
-    private static final int ETHERTYPE_IPV6 = 0x86dd;
-    private static final int ETHERTYPE_VLAN = 0x8100;
-    private static final int ETHERTYPE_SERVICE_VLAN = 0x88a8;
 
     /**
      * An IPv6 extension header.
@@ -337,15 +330,7 @@ public record Packet(
     }
 
     public byte[] frame() {
-        byte[] network = network();
-        ByteBuffer frame = ByteBuffer.allocate(14 + 4 * tags.size() + network.length);
-        frame.put(to.bytes()).put(from.bytes());
-        for (int i = 0; i < tags.size(); i++) {
-            frame.putShort((short) (i + 1 < tags.size() ? ETHERTYPE_SERVICE_VLAN : ETHERTYPE_VLAN));
-            frame.putShort(tags.get(i).shortValue());
-        }
-        frame.putShort((short) (family() == Family.V4 ? ETHERTYPE_IPV4 : ETHERTYPE_IPV6));
-        return frame.put(network).array();
+        return PacketEncoder.frame(this);
     }
 
     /** The payload of the IP packet, without extension headers. */
@@ -355,54 +340,6 @@ public record Packet(
 
     /** Serializes the IP packet, without the Ethernet header and VLAN tags. */
     public byte[] network() {
-        byte[] payload = transport.bytes(source, destination);
-        return family() == Family.V4 ? ipv4(payload) : ipv6(payload);
-    }
-
-    private byte[] ipv4(byte[] payload) {
-        int header = 20 + options.length;
-        ByteBuffer packet = ByteBuffer.allocate(header + payload.length);
-        packet.put((byte) (0x40 | header / 4)).put((byte) trafficClass).putShort((short) packet.capacity());
-        packet.putShort((short) identification);
-        int cut = piece.map(part -> part.offset / 8 | (part.more ? 0x2000 : 0)).orElse(mayFragment ? 0 : 0x4000);
-        packet.putShort((short) cut);
-        packet.put((byte) hops).put((byte) transport.protocol()).putShort((short) 0);
-        packet.put(source.bytes()).put(destination.bytes()).put(options);
-        packet.putShort(
-                10, (short) new Checksum().add(packet.array(), 0, header).value());
-        return packet.put(payload).array();
-    }
-
-    private byte[] ipv6(byte[] payload) {
-        List<Extension> headers = new ArrayList<>(extensions);
-        piece.ifPresent(part -> headers.add(fragmentHeader(part)));
-        ByteArrayOutputStream rest = new ByteArrayOutputStream();
-        for (int i = 0; i < headers.size(); i++) {
-            Extension header = headers.get(i);
-            rest.write(i + 1 < headers.size() ? headers.get(i + 1).type : transport.protocol());
-            rest.write(header.type == FRAGMENT ? 0 : lengthOf(header));
-            rest.writeBytes(header.body);
-        }
-        rest.writeBytes(payload);
-        ByteBuffer packet = ByteBuffer.allocate(40 + rest.size());
-        packet.putInt(0x60000000 | trafficClass << 20).putShort((short) rest.size());
-        packet.put((byte) (headers.isEmpty() ? transport.protocol() : headers.getFirst().type));
-        packet.put((byte) hops).put(source.bytes()).put(destination.bytes());
-        return packet.put(rest.toByteArray()).array();
-    }
-
-    /**
-     * Returns the value of an extension header's length field. This is normally the size in 8-byte units, minus 1. For
-     * the authentication header, it is the size in 4-byte units, minus 2 (RFC 4302).
-     */
-    private static int lengthOf(Extension header) {
-        int bytes = header.body.length + 2;
-        return header.type == AUTHENTICATION ? bytes / 4 - 2 : bytes / 8 - 1;
-    }
-
-    private Extension fragmentHeader(Piece part) {
-        ByteBuffer body = ByteBuffer.allocate(6);
-        body.putShort((short) (part.offset | (part.more ? 1 : 0))).putInt(identification);
-        return new Extension(FRAGMENT, body.array());
+        return PacketEncoder.network(this);
     }
 }
