@@ -149,7 +149,7 @@ final class ChoiceRows {
                         })
                         .counting(Reason.NO_TARGET),
                 Row.of("a VIP listener has priority over an interface listener", story -> {
-                    story.node(setup -> setup.with(new Setup.Listener(
+                    story.node(setup -> setup.with(new Listener(
                                     Optional.empty(),
                                     Side.CLIENTS,
                                     VIP.port(),
@@ -172,8 +172,8 @@ final class ChoiceRows {
                 }));
     }
 
-    private static Setup.Listener persistent(Role vip, Story story) {
-        return new Setup.Listener(
+    private static Listener persistent(Role vip, Story story) {
+        return new Listener(
                 Optional.of(vip.address(story.family())),
                 Side.CLIENTS,
                 vip.port(),

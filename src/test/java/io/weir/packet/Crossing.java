@@ -58,7 +58,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
      */
     static Setup sending(Setup setup, Family clients, int group) {
         return setup.withSlots(
-                new Setup.Slice(group, clients), setup.slots().get(new Setup.Slice(group, other(clients))));
+                new Slice(group, clients), setup.slots().get(new Slice(group, other(clients))));
     }
 
     static Family other(Family family) {

@@ -41,7 +41,7 @@ record DirectWay(DirectReturn way, boolean crosses) {
     }
 
     Setup sending(Setup setup, Family clients, Role target) {
-        return setup.withSlots(new Setup.Slice(Setup.GROUP, clients), List.of(Setup.index(target, outer(clients))));
+        return setup.withSlots(new Slice(Setup.GROUP, clients), List.of(Setup.index(target, outer(clients))));
     }
 
     /** Returns a copy of a replicated flow that uses this variant of direct server return, with the given target. */

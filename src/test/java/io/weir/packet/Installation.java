@@ -111,7 +111,7 @@ final class Installation implements AutoCloseable {
         NodeAbi.Settings.MAX_FLOWS.set(settings, setup.full());
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
-                setup.listeners().stream().map(Setup.Listener::address).collect(Collectors.toSet());
+                setup.listeners().stream().map(Listener::address).collect(Collectors.toSet());
         // The data path uses the VIP filter to skip packets that are not addressed to a VIP. Keep the previous VIPs in
         // the filter too. Otherwise a handshake could not finish after its listener was removed.
         VipFilter filter =
@@ -121,7 +121,7 @@ final class Installation implements AutoCloseable {
         }
         before = addresses;
         long ranges = 0;
-        for (Setup.Listener listener : setup.listeners()) {
+        for (Listener listener : setup.listeners()) {
             for (int port = listener.port();
                     listener.lastPort() > listener.port() && port <= listener.lastPort();
                     port++) {
@@ -210,7 +210,7 @@ final class Installation implements AutoCloseable {
         MemorySegment slice = ServiceAbi.Group.LAYOUT.allocate(arena);
         for (int group = 0; group < Setup.GROUPS; group++) {
             for (Family family : Family.values()) {
-                Setup.Slice of = new Setup.Slice(group, family);
+                Slice of = new Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
                 // The data path reads a group's list of targets only if the Maglev table has at least LISTED slots.
                 // Test tables are smaller, so repeat each slot: [A, B] becomes [A, A, ..., B, B, ...]. Every flow still
@@ -218,8 +218,8 @@ final class Installation implements AutoCloseable {
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 ServiceAbi.Group.OFFSET.set(slice, offset);
                 ServiceAbi.Group.SIZE.set(slice, slots.size() * times);
-                List<Integer> taking = setup.members(of, true);
-                List<Integer> others = setup.members(of, false);
+                List<Integer> taking = of.members(setup, true);
+                List<Integer> others = of.members(setup, false);
                 List<Integer> list = new ArrayList<>(List.of(taking.size(), others.size()));
                 list.addAll(taking);
                 list.addAll(others);
@@ -272,7 +272,7 @@ final class Installation implements AutoCloseable {
         DataPathTables.deleteAll(map(MapShape.RANGES));
         MemorySegment key = ServiceAbi.ServiceKey.LAYOUT.allocate(arena);
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-        for (Setup.Listener listener : setup.listeners()) {
+        for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 key.fill((byte) 0);
                 listener.address()
@@ -318,7 +318,7 @@ final class Installation implements AutoCloseable {
     /** Writes the flags ({@code enum port_bit}) that show which ports are used by listeners or targets. */
     private void ports(Setup setup, Arena arena) {
         Map<Integer, Integer> bits = new HashMap<>();
-        for (Setup.Listener listener : setup.listeners()) {
+        for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
                 // If the listener has a port range, a target may use the same ports as the listener. So also mark each

@@ -169,7 +169,7 @@ final class PerDatagramFeatureRows {
                 row(Mode.FULL_NAT, "a socket keeps its source port if the VIP is the host's source address", socket -> {
                     Story story = socket.story();
                     IpAddress host = Modes.HOST.address(story.family());
-                    story.node(setup -> setup.with(new Setup.Listener(
+                    story.node(setup -> setup.with(new Listener(
                             Optional.of(host),
                             Side.CLIENTS,
                             VIP.port(),
@@ -211,7 +211,7 @@ final class PerDatagramFeatureRows {
         List<Integer> slots = IntStream.range(0, 2 * MANY)
                 .mapToObj(slot -> FIRST_UNUSED_INDEX + slot % MANY)
                 .toList();
-        story.node(setup -> setup.withSlots(new Setup.Slice(Setup.GROUP, story.family()), slots));
+        story.node(setup -> setup.withSlots(new Slice(Setup.GROUP, story.family()), slots));
         List<IpAddress> targets =
                 IntStream.range(0, MANY).mapToObj(n -> addTarget(story, n)).toList();
         for (IpAddress target : targets) {

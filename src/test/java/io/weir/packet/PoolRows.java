@@ -121,7 +121,7 @@ final class PoolRows {
                         .counting(Reason.TARGET_FULL),
                 Row.of("with :reject, a client is rejected when all targets are full", story -> {
                             story.node(setup -> setup.withListeners(setup.listeners().stream()
-                                    .map(Setup.Listener::rejecting)
+                                    .map(Listener::rejecting)
                                     .toList()));
                             pool(story, oneEach, TARGET);
                             connects(story, 1, TARGET);

@@ -125,7 +125,7 @@ final class RangeRows {
                 }),
                 Row.of("a listener on one port has priority over a range that contains the port", story -> {
                     range(story, OPEN_TARGET);
-                    story.node(setup -> setup.with(new Setup.Listener(
+                    story.node(setup -> setup.with(new Listener(
                             Optional.of(OTHER_VIP.address(story.family())),
                             Side.CLIENTS,
                             FIRST + 5,
@@ -141,7 +141,7 @@ final class RangeRows {
                 }),
                 Row.of("a VIP's range has priority over an interface listener", story -> {
                     range(story, OPEN_TARGET);
-                    story.node(setup -> setup.with(new Setup.Listener(
+                    story.node(setup -> setup.with(new Listener(
                             Optional.empty(),
                             Side.CLIENTS,
                             FIRST + 5,
@@ -156,7 +156,7 @@ final class RangeRows {
                     story.client(any).counting(Count.SYNS).sent(story.forwarded(any));
                 }),
                 Row.of("an interface listens on a range, too", story -> {
-                    story.node(setup -> setup.with(new Setup.Listener(
+                    story.node(setup -> setup.with(new Listener(
                                             Optional.empty(),
                                             Side.CLIENTS,
                                             FIRST,
@@ -246,8 +246,8 @@ final class RangeRows {
                 .sending(Setup.OTHER_GROUP, target));
     }
 
-    private static Setup.Listener range(Story story, Role vip, int proxy, int group) {
-        return new Setup.Listener(
+    private static Listener range(Story story, Role vip, int proxy, int group) {
+        return new Listener(
                         Optional.of(vip.address(story.family())),
                         Side.CLIENTS,
                         FIRST,

@@ -105,7 +105,7 @@ final class RefusalRows {
                             .sent(story.forwarded(syn));
                 }),
                 Row.of("a listener of one protocol takes no other", story -> {
-                            story.node(setup -> setup.withListeners(List.of(new Setup.Listener(
+                            story.node(setup -> setup.withListeners(List.of(new Listener(
                                     Optional.of(VIP.address(story.family())),
                                     Side.CLIENTS,
                                     VIP.port(),

@@ -155,7 +155,7 @@ final class RejectRows {
     static void nobody(Story story) {
         story.path().forgetSums(true);
         story.node(setup -> setup.withListeners(setup.listeners().stream()
-                        .map(Setup.Listener::rejecting)
+                        .map(Listener::rejecting)
                         .toList())
                 .sending(Setup.GROUP));
     }

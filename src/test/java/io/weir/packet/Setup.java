@@ -3,7 +3,6 @@ package io.weir.packet;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
-import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import java.util.ArrayList;
@@ -73,59 +72,9 @@ public record Setup(
     public static final String PROXY_NAME = "web";
     public static final String OTHER_PROXY_NAME = "other";
 
-    /**
-     * A listener: the address, ports and protocols on which a proxy accepts connections.
-     *
-     * @param port the port, or the first port of a range
-     * @param lastPort the last port of the range; equals {@code port} for a single port
-     * @param address the VIP; without one, the listener accepts any address on its interface
-     * @param pickUp whether the listener accepts connections whose handshake it has not seen
-     * @param rejects whether clients are rejected when no target is available
-     */
-    public record Listener(
-            Optional<IpAddress> address,
-            Side side,
-            int port,
-            int lastPort,
-            Set<Protocol> protocols,
-            int proxy,
-            int group,
-            boolean persistent,
-            boolean pickUp,
-            boolean rejects) {
-
-        public Listener(
-                Optional<IpAddress> address,
-                Side side,
-                int port,
-                Set<Protocol> protocols,
-                int proxy,
-                int group,
-                boolean persistent,
-                boolean pickUp) {
-            this(address, side, port, port, protocols, proxy, group, persistent, pickUp, false);
-        }
-
-        public Listener rejecting() {
-            return new Listener(address, side, port, lastPort, protocols, proxy, group, persistent, pickUp, true);
-        }
-
-        /** This listener, extended to a port range that ends at {@code last}. */
-        public Listener upTo(int last) {
-            return new Listener(address, side, port, last, protocols, proxy, group, persistent, pickUp, rejects);
-        }
-
-        PortRange ports() {
-            return new PortRange(port, lastPort);
-        }
-    }
-
     public record SourceRoute(int proxy, IpAddress network, int bits, int group, boolean persistent) {}
 
     public record SniRoute(int proxy, String name, int group, boolean persistent) {}
-
-    /** Identifies the targets of one group in one address family. */
-    public record Slice(int group, Family family) {}
 
     /**
      * Returns the default setup: one proxy that forwards to {@code Role.TARGET}. The proxy has listeners on the VIP,
@@ -207,20 +156,7 @@ public record Setup(
     public Setup with(Listener listener) {
         List<Listener> more = new ArrayList<>(listeners);
         more.add(listener);
-        return new Setup(
-                List.copyOf(more),
-                routes,
-                slots,
-                seed,
-                events,
-                totals,
-                buckets,
-                highWatermark,
-                full,
-                limits,
-                withheld,
-                guards,
-                names);
+        return withListeners(List.copyOf(more));
     }
 
     public Setup withListeners(List<Listener> others) {
@@ -395,26 +331,6 @@ public record Setup(
                 withheld,
                 others,
                 names);
-    }
-
-    /**
-     * Returns targets of one group and address family.
-     *
-     * @param taking true for the targets that accept new connections; false for the targets that accept none, but still
-     *     serve their existing UDP flows
-     */
-    public List<Integer> members(Slice slice, boolean taking) {
-        List<Integer> table = slots.getOrDefault(slice, List.of());
-        List<Integer> members = new ArrayList<>();
-        Family family = table.isEmpty() ? slice.family() : Family.values()[table.getFirst() % 2];
-        for (Role role : Role.values()) {
-            int target = index(role, family);
-            boolean takes = table.contains(target) || !withheld.containsKey(target);
-            if (role.isTarget() && (taking ? takes : !takes && withheld.get(target))) {
-                members.add(target);
-            }
-        }
-        return members;
     }
 
     public Setup withNames(SniRoute... others) {

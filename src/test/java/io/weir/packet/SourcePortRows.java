@@ -86,7 +86,7 @@ final class SourcePortRows {
                                 })
                         .counting(Reason.SYN_CHALLENGED, Reason.CONNECTION_UNKNOWN),
                 Row.of("a listener without an address also accepts the answer to a SYN challenge", story -> {
-                            story.node(setup -> setup.withListeners(List.of(new Setup.Listener(
+                            story.node(setup -> setup.withListeners(List.of(new Listener(
                                     Optional.empty(),
                                     Side.CLIENTS,
                                     VIP.port(),
@@ -162,7 +162,7 @@ final class SourcePortRows {
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         }),
                 Row.of("a node gives out only its share of the ports, and no listener's", story -> {
-                            story.node(setup -> setup.with(new Setup.Listener(
+                            story.node(setup -> setup.with(new Listener(
                                     Optional.empty(),
                                     Side.CLIENTS,
                                     Modes.FIRST_PORT + 3,

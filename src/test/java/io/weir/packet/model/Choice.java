@@ -6,9 +6,11 @@ import io.weir.model.HashSeed;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
+import io.weir.packet.Listener;
 import io.weir.packet.Role;
 import io.weir.packet.Setup;
 import io.weir.packet.Side;
+import io.weir.packet.Slice;
 import io.weir.policy.FlowHash;
 import java.util.Comparator;
 import java.util.List;
@@ -60,12 +62,12 @@ final class Choice {
      * Returns the listener for the packet's VIP. If there is none, a packet without a VLAN tag falls back to the
      * listener that matches any address on the ingress interface.
      */
-    Optional<Setup.Listener> listener(Reading packet, Side side) {
-        List<Setup.Listener> right = setup.listeners().stream()
+    Optional<Listener> listener(Reading packet, Side side) {
+        List<Listener> right = setup.listeners().stream()
                 .filter(listener -> listener.port() == packet.destinationPort)
                 .filter(listener -> listener.protocols().contains(Protocol.ofNumber(packet.protocol)))
                 .toList();
-        Optional<Setup.Listener> byAddress = right.stream()
+        Optional<Listener> byAddress = right.stream()
                 .filter(listener -> listener.address().equals(Optional.of(packet.destination)))
                 .findFirst();
         if (byAddress.isPresent() || packet.tagged) {
@@ -76,7 +78,7 @@ final class Choice {
                 .findFirst();
     }
 
-    Result choose(Setup.Listener listener, Reading packet) {
+    Result choose(Listener listener, Reading packet) {
         List<Integer> inTurn = inTurn(listener, packet);
         if (!inTurn.isEmpty()) {
             return new Result(Reason.NONE, inTurn.getFirst());
@@ -102,20 +104,20 @@ final class Choice {
                 .orElse(how == How.DATAGRAMS);
     }
 
-    boolean mayServe(Setup.Listener listener, Reading packet, int target, How how) {
+    boolean mayServe(Listener listener, Reading packet, int target, How how) {
         List<Integer> inTurn = inTurn(listener, packet);
         if (inTurn.isEmpty()) {
             return how == How.DATAGRAMS;
         }
-        Setup.Slice slice = new Setup.Slice(group(listener, packet), packet.family);
+        Slice slice = new Slice(group(listener, packet), packet.family);
         return how == How.AFRESH
                 ? inTurn.getFirst() == target
-                : setup.members(slice, true).contains(target)
-                        || (how == How.DATAGRAMS && setup.members(slice, false).contains(target));
+                : slice.members(setup, true).contains(target)
+                        || (how == How.DATAGRAMS && slice.members(setup, false).contains(target));
     }
 
     /** Returns the targets in the order in which they are tried, starting at the flow's slot in the Maglev table. */
-    List<Integer> inTurn(Setup.Listener listener, Reading packet) {
+    List<Integer> inTurn(Listener listener, Reading packet) {
         List<Integer> slots = slots(group(listener, packet), packet.family);
         boolean persistent =
                 route(listener, packet).map(Setup.SourceRoute::persistent).orElse(listener.persistent());
@@ -133,11 +135,11 @@ final class Choice {
                 .toList();
     }
 
-    private int group(Setup.Listener listener, Reading packet) {
+    private int group(Listener listener, Reading packet) {
         return route(listener, packet).map(Setup.SourceRoute::group).orElse(listener.group());
     }
 
-    private Optional<Setup.SourceRoute> route(Setup.Listener listener, Reading packet) {
+    private Optional<Setup.SourceRoute> route(Listener listener, Reading packet) {
         return setup.routes().stream()
                 .filter(one -> one.proxy() == listener.proxy())
                 .filter(one -> new Cidr(one.network(), one.bits()).contains(packet.source))
@@ -145,6 +147,6 @@ final class Choice {
     }
 
     private List<Integer> slots(int group, Family family) {
-        return setup.slots().getOrDefault(new Setup.Slice(group, family), List.of());
+        return setup.slots().getOrDefault(new Slice(group, family), List.of());
     }
 }

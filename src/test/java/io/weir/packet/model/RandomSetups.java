@@ -11,6 +11,7 @@ import io.weir.model.HashSeed;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
+import io.weir.packet.Listener;
 import io.weir.packet.Role;
 import io.weir.packet.Setup;
 import io.weir.packet.Side;
@@ -106,8 +107,8 @@ record RandomSetups(Random random) {
         return result;
     }
 
-    private List<Setup.Listener> listeners() {
-        List<Setup.Listener> listeners = new ArrayList<>();
+    private List<Listener> listeners() {
+        List<Listener> listeners = new ArrayList<>();
         for (Family family : Family.values()) {
             listeners.add(listener(Optional.of(Role.VIP), family, Setup.PROXY));
             listeners.add(listener(Optional.of(Role.OTHER_VIP), family, Setup.OTHER_PROXY));
@@ -116,9 +117,9 @@ record RandomSetups(Random random) {
         return listeners;
     }
 
-    private Setup.Listener listener(Optional<Role> vip, Family family, int proxy) {
+    private Listener listener(Optional<Role> vip, Family family, int proxy) {
         Set<Protocol> protocols = chance(80) ? Setup.both() : Set.of(any(Protocol.values()));
-        return new Setup.Listener(
+        return new Listener(
                 vip.map(role -> role.address(family)),
                 Side.CLIENTS,
                 vip.map(Role::port).orElse(Role.ANYWHERE.port()),

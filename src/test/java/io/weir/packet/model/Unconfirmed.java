@@ -14,6 +14,7 @@ import static io.weir.packet.model.Segments.takesFin;
 import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hook;
+import io.weir.packet.Listener;
 import io.weir.packet.Role;
 import io.weir.packet.Setup;
 import io.weir.packet.Side;
@@ -137,7 +138,7 @@ final class Unconfirmed {
     }
 
     private Found openForward(Side side, Reading packet) throws Refusal {
-        Optional<Setup.Listener> listener = choice.listener(packet, side);
+        Optional<Listener> listener = choice.listener(packet, side);
         if (listener.isPresent() && !listener.get().pickUp() && packet.isForMany()) {
             throw new Refusal(Reason.NOT_UNICAST);
         }
@@ -160,7 +161,7 @@ final class Unconfirmed {
     }
 
     /** Handles a packet that opens a flow, or a retransmission of it. */
-    private Found begin(Setup.Listener listener, Reading packet) throws Refusal {
+    private Found begin(Listener listener, Reading packet) throws Refusal {
         Flow known = memory.table.ofClient(packet.key(), Flow.HALF_OPEN, memory.now);
         Choice.Result chosen = choice.choose(listener, packet);
         if (chosen.refused() != Reason.NONE) {
@@ -191,7 +192,7 @@ final class Unconfirmed {
         return goOn(packet, other, true);
     }
 
-    private Flow toward(Key key, Setup.Listener listener, int target, State state) {
+    private Flow toward(Key key, Listener listener, int target, State state) {
         Role role = choice.role(target);
         Flow flow = new Flow(key, listener.proxy(), role.address(key.family()), role.port(), state);
         flow.target = target;
@@ -211,7 +212,7 @@ final class Unconfirmed {
      * Handles a retransmission of the client's first packet. Another target is chosen if the current target is
      * unavailable, or already has a connection from this client port.
      */
-    private Found resume(Setup.Listener listener, Reading packet, Flow half, int chosen) throws Refusal {
+    private Found resume(Listener listener, Reading packet, Flow half, int chosen) throws Refusal {
         boolean isSyn = packet.protocol == TCP;
         boolean movable = !packet.later && !isPickedUp(half) && (half.state != State.GUEST || !isSyn);
         boolean taken = movable && memory.isTaken(half);
@@ -237,7 +238,7 @@ final class Unconfirmed {
      * Moves a half-open flow to the next target. Skips each target that already has a connection from the same client
      * address and port. Returns null if no target is left.
      */
-    private Flow elsewhere(Setup.Listener listener, Reading packet, Flow before) {
+    private Flow elsewhere(Listener listener, Reading packet, Flow before) {
         State state = packet.protocol == UDP ? State.UDP_NEW : State.SYN_SENT;
         return choice.inTurn(listener, packet).stream()
                 .map(target -> toward(packet.key(), listener, target, state))

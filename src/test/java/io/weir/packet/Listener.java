@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
+import io.weir.model.Protocol;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A listener: the address, ports and protocols on which a proxy accepts connections.
+ *
+ * @param port the port, or the first port of a range
+ * @param lastPort the last port of the range; equals {@code port} for a single port
+ * @param address the VIP; without one, the listener accepts any address on its interface
+ * @param pickUp whether the listener accepts connections whose handshake it has not seen
+ * @param rejects whether clients are rejected when no target is available
+ */
+public record Listener(
+        Optional<IpAddress> address,
+        Side side,
+        int port,
+        int lastPort,
+        Set<Protocol> protocols,
+        int proxy,
+        int group,
+        boolean persistent,
+        boolean pickUp,
+        boolean rejects) {
+
+    public Listener(
+            Optional<IpAddress> address,
+            Side side,
+            int port,
+            Set<Protocol> protocols,
+            int proxy,
+            int group,
+            boolean persistent,
+            boolean pickUp) {
+        this(address, side, port, port, protocols, proxy, group, persistent, pickUp, false);
+    }
+
+    public Listener rejecting() {
+        return new Listener(address, side, port, lastPort, protocols, proxy, group, persistent, pickUp, true);
+    }
+
+    /** This listener, extended to a port range that ends at {@code last}. */
+    public Listener upTo(int last) {
+        return new Listener(address, side, port, last, protocols, proxy, group, persistent, pickUp, rejects);
+    }
+
+    PortRange ports() {
+        return new PortRange(port, lastPort);
+    }
+}

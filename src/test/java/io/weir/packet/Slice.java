@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import io.weir.model.IpAddress.Family;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Identifies the targets of one group in one address family. */
+public record Slice(int group, Family family) {
+
+    /**
+     * Returns this slice's targets in a setup.
+     *
+     * @param taking true for the targets that accept new connections; false for the targets that accept none, but still
+     *     serve their existing UDP flows
+     */
+    public List<Integer> members(Setup setup, boolean taking) {
+        List<Integer> table = setup.slots().getOrDefault(this, List.of());
+        List<Integer> members = new ArrayList<>();
+        Family targetFamily = table.isEmpty() ? family : Family.values()[table.getFirst() % 2];
+        for (Role role : Role.values()) {
+            int target = Setup.index(role, targetFamily);
+            boolean takes = table.contains(target) || !setup.withheld().containsKey(target);
+            if (role.isTarget() && (taking ? takes : !takes && setup.withheld().get(target))) {
+                members.add(target);
+            }
+        }
+        return members;
+    }
+}
