@@ -7,6 +7,8 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Routes that read, reload or replace the whole configuration. */
 public record ConfigRoutes(ManagedNode node) {
@@ -15,6 +17,26 @@ public record ConfigRoutes(ManagedNode node) {
 
     /** The result of a reload. In a dry run, {@code changes} lists the changes that would be made. */
     public record ReloadView(boolean success, String message, List<Change> changes) {}
+
+    /**
+     * The access lists in the response of {@code GET config}, for clients that need nothing else of it. The node writes
+     * that response from the declarations of the configuration keys, so the component names must match those keys.
+     */
+    public record AccessListsView(List<ProxyListsView> proxies) {
+
+        /** Returns the paths of the files whose prefixes the node has loaded. */
+        public List<String> files() {
+            return proxies.stream()
+                    .flatMap(proxy -> Stream.of(proxy.allow(), proxy.deny()))
+                    .flatMap(list -> list.file().stream())
+                    .toList();
+        }
+    }
+
+    public record ProxyListsView(ListFileView allow, ListFileView deny) {}
+
+    /** @param file the path of the list's file; empty if the proxy has no such list, or lists the prefixes inline */
+    public record ListFileView(Optional<String> file) {}
 
     List<Route> routes() {
         List<Route> routes = new ArrayList<>();

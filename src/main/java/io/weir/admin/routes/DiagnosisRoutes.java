@@ -21,7 +21,6 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -76,6 +75,13 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                     packet.out().map(FrameView::of));
         }
     }
+
+    /**
+     * The heartbeat event of a trace.
+     *
+     * @param omitted the number of packets that were skipped so far; empty if a packet event is read as this record
+     */
+    public record OmittedView(Optional<Long> omitted) {}
 
     List<Route> routes() {
         return List.of(
@@ -166,7 +172,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
             StringBuilder text = new StringBuilder();
             trace.read().forEach(packet -> text.append(EventStreams.event("packet", PacketView.of(packet))));
             if (polls % POLLS_TO_HEARTBEAT == 0) {
-                text.append(EventStreams.event("omitted", Map.of("omitted", trace.omitted())));
+                text.append(EventStreams.event("omitted", new OmittedView(Optional.of(trace.omitted()))));
             }
             EventStreams.send(out, text.toString());
             Thread.sleep(POLL);

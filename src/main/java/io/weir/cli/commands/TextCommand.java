@@ -5,6 +5,7 @@ import static io.weir.cli.CommandFailure.refuseIf;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.routes.ConfigRoutes.AccessListsView;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.cli.Failures;
@@ -119,9 +120,7 @@ abstract class TextCommand extends NodeCommand {
         List<Path> missing = Failures.ofConfig(() -> StoredList.missingIn(backup, name));
         List<String> loaded = missing.isEmpty()
                 ? List.of()
-                : node.get("config").findParents("checksum").stream()
-                        .map(list -> list.path("file").asText())
-                        .toList();
+                : ViewReader.read(node.get("config"), AccessListsView.class).files();
         return missing.stream()
                 .map(file -> name + " has no ';; weir-list' line with the contents of " + file + ", so "
                         + (loaded.contains(file.toString())

@@ -5,6 +5,7 @@ import static io.weir.cli.CommandFailure.refuseIf;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.DiagnosisRoutes.FrameView;
+import io.weir.admin.routes.DiagnosisRoutes.OmittedView;
 import io.weir.admin.routes.DiagnosisRoutes.PacketView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
@@ -125,8 +126,9 @@ final class TraceCommand extends NodeCommand {
     }
 
     private boolean show(JsonNode event) throws IOException {
-        if (event.has("omitted")) {
-            long now = event.path("omitted").asLong();
+        Optional<Long> skipped = ViewReader.read(event, OmittedView.class).omitted();
+        if (skipped.isPresent()) {
+            long now = skipped.get();
             if (now > omitted) {
                 note(
                         omitted < 0
