@@ -2,6 +2,7 @@
 package io.weir.cli.setup;
 
 import io.weir.cli.doctor.NetworkdChecks;
+import io.weir.config.importer.KeepalivedReader;
 import io.weir.linux.net.NetworkInterfaces;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,8 +11,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -25,7 +27,7 @@ final class NetworkdDropIns {
 
     private static final String NAME = "weir-setup.conf";
     private static final String HEADER = "# Written by `weir setup`, and removed by `weir setup --undo`.\n";
-    private static final Pattern KEEPALIVED_INTERFACE = Pattern.compile("\\b(?:interface|dev)[ \\t]+(\\S+)");
+    private static final Set<String> INTERFACE_KEYWORDS = Set.of("interface", "dev");
 
     private final Path etc;
     private final NetworkdChecks networkd;
@@ -47,14 +49,21 @@ final class NetworkdDropIns {
 
     /** Tells networkd to keep keepalived's addresses, but not to add them: only the VRRP master may have them. */
     void keepAddressesOf(String keepalivedConf) {
-        KEEPALIVED_INTERFACE
-                .matcher(keepalivedConf)
-                .results()
-                .map(match -> match.group(1))
+        keepalivedConf
+                .lines()
+                .flatMap(NetworkdDropIns::interfacesIn)
                 .distinct()
                 // KeepConfiguration=static is not enough. With it, systemd 252 still removes IPv6 VIPs, because
                 // keepalived marks them as deprecated.
                 .forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
+    }
+
+    /** Returns the interfaces that a line of keepalived.conf names with {@code interface} or {@code dev}. */
+    private static Stream<String> interfacesIn(String line) {
+        List<String> words = KeepalivedReader.words(line, true);
+        return IntStream.range(1, words.size())
+                .filter(i -> INTERFACE_KEYWORDS.contains(words.get(i - 1)))
+                .mapToObj(words::get);
     }
 
     /**

@@ -200,7 +200,7 @@ public final class KeepalivedReader {
     }
 
     /** Splits a line or a script command into words. Outside quotes, # or ! starts a comment anywhere. */
-    static List<String> words(String line, boolean splitsBraces) {
+    public static List<String> words(String line, boolean splitsBraces) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();
         char quote = 0;

@@ -51,6 +51,23 @@ class DistributionFilesTest {
     }
 
     @Test
+    void an_interface_that_is_commented_out_in_the_keepalived_file_gets_no_drop_in() {
+        NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
+        dropIns.keepAddressesOf("""
+                vrrp_instance clients {
+                    # interface lo
+                    interface absent
+                    virtual_ipaddress {
+                        192.0.2.80/32 ! dev lo
+                    }
+                }
+                """);
+        assertThat(dropIns.files()).isEqualTo(Map.of());
+        dropIns.keepAddressesOf("192.0.2.80/32 dev lo # a comment after the name");
+        assertThat(dropIns.files()).containsOnlyKeys(root.resolve(DROP_IN));
+    }
+
+    @Test
     void networkd_is_told_to_keep_foreign_routes_only_if_it_is_running() throws IOException {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepRoutes();
