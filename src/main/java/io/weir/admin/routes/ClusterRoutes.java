@@ -10,7 +10,6 @@ import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.SyncResult;
 import io.weir.model.BgpStatus;
-import io.weir.model.ControlPlane;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
@@ -97,8 +96,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
         String text = fields.requiredText("target", "write " + TargetRoutes.TARGET);
         String fact = fields.oneOf("fact", FACTS);
         String why = fields.text("why", "write a string").orElse("said by hand");
-        Optional<Duration> timeout = fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS)
-                .map(Duration::ofMillis);
+        Optional<Duration> timeout = TargetRoutes.drainTimeout(fields);
         fields.close();
         node.proxy(proxy);
         ProxyTarget target = new ProxyTarget(proxy, TargetRoutes.target(text));

@@ -9,6 +9,7 @@ import io.weir.admin.views.TargetViews.HealthView;
 import io.weir.api.Circuits;
 import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
+import io.weir.config.keys.SettingsKeys;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.ControlPlane;
@@ -161,14 +162,18 @@ record TargetRoutes(ManagedNode node) {
         Fields fields = request.fields();
         String text = fields.requiredText("target", "write " + TARGETS);
         Optional<String> proxy = fields.text("proxy", "write the name of a proxy");
-        Optional<Duration> timeout = fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS)
-                .map(Duration::ofMillis);
+        Optional<Duration> timeout = drainTimeout(fields);
         fields.close();
         List<Endpoint> targets = targets(text, proxy);
         // Do not wait for the drain; its end is reported as an event.
         forAny(targets, target -> node.operations().drains().start(proxy, target, timeout));
         return RouteResponse.created(
                 drains(text, targets), Route.API + "drains/" + SourceRoutes.encoded(called(text, targets)));
+    }
+
+    static Optional<Duration> drainTimeout(Fields fields) {
+        return fields.whole("timeout-ms", SettingsKeys.MIN_DRAIN_TIMEOUT_MS, ControlPlane.Drains.MAX_TIMEOUT_MS)
+                .map(Duration::ofMillis);
     }
 
     private RouteResponse undrain(Request request) {

@@ -2,6 +2,7 @@
 package io.weir.cli.commands;
 
 import static io.weir.cli.CommandFailure.refuseIf;
+import static io.weir.linux.net.NetworkLink.MAX_MTU;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
@@ -34,7 +35,6 @@ import picocli.CommandLine.Parameters;
 final class BackendCommand extends PrintingCommand {
 
     private static final int MIN_MTU = 1280;
-    private static final int MAX_MTU = 65_535;
 
     @Parameters(paramLabel = "PROXY", description = "The proxy's name")
     private String name = "";

@@ -6,6 +6,7 @@ import io.weir.model.Cidr;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.ProxyOption;
+import io.weir.model.SettingLimits;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -208,7 +209,8 @@ final class Draft {
 
     /** Converts a slow-start time to Weir's step length. Weir's slow start consists of three equal steps. */
     void slowStart(Directive origin, long millis) {
-        settings.put("recovery-step-sec", String.valueOf(Math.min(millis / 3000, 3600)));
+        long stepSeconds = Math.min(millis / 3000, SettingLimits.MAX_RECOVERY_STEP_SECONDS);
+        settings.put("recovery-step-sec", String.valueOf(stepSeconds));
         remarks.differs(
                 origin, "in Weir a slow start has three steps and applies to all proxies; see :recovery-step-sec");
     }

@@ -3,6 +3,7 @@ package io.weir.config.importer;
 
 import io.weir.config.importer.Import.Effect;
 import io.weir.model.ProxyOption;
+import io.weir.model.SettingLimits;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -166,13 +167,13 @@ final class NginxUpstreams {
         if (line.words.contains("down")) {
             server.weight = 0;
         }
-        long window = Math.clamp(failTimeout, 1000, 3_600_000);
+        long window = Math.clamp(failTimeout, SettingLimits.MIN_CIRCUIT_WINDOW_MS, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
         breakers.add(
                 maxFails == 0 || failTimeout == 0
                         ? ""
                         : "{:enabled true :error-threshold %d :min-requests 1 :error-rate-threshold 0.01\n%s:window-size-ms %d :reset-timeout-ms %d}"
                                 .formatted(
-                                        Math.min(maxFails, 1_000_000),
+                                        Math.min(maxFails, SettingLimits.MAX_CIRCUIT_ERRORS),
                                         " ".repeat("   :circuit-breaker {".length()),
                                         window,
                                         window));

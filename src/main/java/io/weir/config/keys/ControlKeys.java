@@ -17,6 +17,8 @@ import io.weir.model.ControlPlane.LoadBalancing;
 import io.weir.model.ControlPlane.Metrics;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
+import io.weir.model.SettingLimits;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -111,8 +113,10 @@ public final class ControlKeys {
     private ControlKeys() {}
 
     private static Optional<CircuitBreaker> circuitBreaker(Keys<CircuitBreaker> keys) {
-        Kind<Integer> errors = Kind.whole("error thresholds are", 1, 1_000_000);
+        Kind<Integer> errors = Kind.whole("error thresholds are", 1, SettingLimits.MAX_CIRCUIT_ERRORS);
         Kind<Integer> requests = Kind.whole("requests here are", 1, 1_000_000);
+        Kind<Duration> resetTimeout = Kind.millis(100, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
+        Kind<Duration> window = Kind.millis(SettingLimits.MIN_CIRCUIT_WINDOW_MS, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
         return Optional.of(new CircuitBreaker(
                 keys.key("enabled", "enable the circuit breaker").optional(Kind.flag(), CircuitBreaker::enabled),
                 keys.key("error-threshold", "errors needed within `:window-size-ms` to open the circuit")
@@ -122,11 +126,11 @@ public final class ControlKeys {
                 keys.key("half-open-requests", "number of trial connections after `:reset-timeout-ms`")
                         .optional(requests, CircuitBreaker::halfOpenRequests),
                 keys.key("reset-timeout-ms", "time until an open circuit allows trial connections")
-                        .optional(Kind.millis(100, 3_600_000), CircuitBreaker::resetTimeout),
+                        .optional(resetTimeout, CircuitBreaker::resetTimeout),
                 keys.key("min-requests", "connections needed within `:window-size-ms` before the error rate counts")
                         .optional(requests, CircuitBreaker::minRequests),
                 keys.key("window-size-ms", "period over which errors are counted")
-                        .optional(Kind.millis(1000, 3_600_000), CircuitBreaker::window)));
+                        .optional(window, CircuitBreaker::window)));
     }
 
     private static Kind<Double> errorRate() {

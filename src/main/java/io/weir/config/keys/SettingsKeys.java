@@ -9,6 +9,7 @@ import io.weir.model.ControlPlane;
 import io.weir.model.ControlPlane.Drains;
 import io.weir.model.ControlPlane.HealthChecks;
 import io.weir.model.HashSeed;
+import io.weir.model.SettingLimits;
 import io.weir.model.Settings;
 import io.weir.model.Settings.Guards;
 import io.weir.model.Settings.OnStop;
@@ -19,6 +20,9 @@ import java.util.Map;
 import java.util.Optional;
 
 public final class SettingsKeys {
+
+    /** The shortest timeout of a drain, in the configuration and in a request to the admin API. */
+    public static final long MIN_DRAIN_TIMEOUT_MS = 1_000;
 
     private static final String PROGRAM_HINT =
             "write the absolute path of a program and its arguments, such as [\"/usr/local/bin/check\" \"-q\"]";
@@ -153,13 +157,14 @@ public final class SettingsKeys {
                 keys.key(
                                 "recovery-step-sec",
                                 "duration of each slow-start step. A recovered or newly discovered target gets 25%, then 50%, then 75% of its weight")
-                        .optional(Kind.seconds(0, 3600), HealthChecks::recoveryStep));
+                        .optional(
+                                Kind.seconds(0, SettingLimits.MAX_RECOVERY_STEP_SECONDS), HealthChecks::recoveryStep));
     }
 
     private static Drains drains(Keys<Drains> keys) {
         return new Drains(
                 keys.key("default-drain-timeout-ms", "how long a drain waits for a target's connections to end")
-                        .optional(Kind.millis(1000, Drains.MAX_TIMEOUT_MS), Drains::timeout),
+                        .optional(Kind.millis(MIN_DRAIN_TIMEOUT_MS, Drains.MAX_TIMEOUT_MS), Drains::timeout),
                 keys.key("drain-check-interval-ms", "how often a drain counts the remaining connections")
                         .optional(Kind.millis(100, 60_000), Drains::checkInterval));
     }

@@ -264,9 +264,6 @@ public sealed interface Event {
 
         public static final ReplicasStored NONE = new ReplicasStored(Set.of());
 
-        /** The capacity of the BPF target map. */
-        private static final int MAX_TARGETS = 16_384;
-
         public ReplicasStored {
             targets = Set.copyOf(targets);
         }
@@ -275,7 +272,7 @@ public sealed interface Event {
         public ReplicasStored after(Fact earlier) {
             return new ReplicasStored(Stream.concat(((ReplicasStored) earlier).targets.stream(), targets.stream())
                     .distinct()
-                    .limit(MAX_TARGETS)
+                    .limit(State.MAX_TARGETS)
                     .collect(Collectors.toSet()));
         }
     }

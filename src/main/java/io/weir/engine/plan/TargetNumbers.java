@@ -2,6 +2,7 @@ package io.weir.engine.plan;
 
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
+import io.weir.engine.facts.State;
 import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.PortUse;
 import io.weir.engine.plan.Ids.TargetId;
@@ -13,9 +14,6 @@ import java.util.Set;
 
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
-
-    /** The capacity of the target map (bpf/abi/config_maps.h). */
-    static final int CAPACITY = 16_384;
 
     /** The number of indices reserved for configured targets. The targets of replicated flows cannot take them. */
     private static final int RESERVED = 1_024;
@@ -74,17 +72,17 @@ final class TargetNumbers {
      * which keeps its index until its flows have ended. To get that effect, the index is claimed and released at once.
      */
     void retain(Endpoint endpoint) {
-        if (isKnown(endpoint) || nextFree() < CAPACITY - RESERVED) {
+        if (isKnown(endpoint) || nextFree() < State.MAX_TARGETS - RESERVED) {
             release(new int[] {claim(endpoint, PortBits.TARGET_TCP)});
         }
     }
 
     private int free(Endpoint endpoint) {
         int index = nextFree();
-        if (index >= CAPACITY) {
+        if (index >= State.MAX_TARGETS) {
             throw new RefusedException(
                     Reason.NO_ROOM,
-                    "no room for target " + endpoint + ": " + (CAPACITY - 1)
+                    "no room for target " + endpoint + ": " + (State.MAX_TARGETS - 1)
                             + " are in use, including removed targets that still have connections");
         }
         taken.set(index);

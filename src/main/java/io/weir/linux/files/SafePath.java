@@ -12,9 +12,10 @@ import java.util.Optional;
  * Resolves a path one component at a time. Each component must belong to a trusted user, and no other user may be able
  * to replace it. This ensures that only trusted users can change what the path refers to.
  */
-final class SafePath {
+public final class SafePath {
 
-    private static final int MAX_LINKS = 40; // the kernel's limit
+    /** The kernel's limit on symlinks in one path. A path with more is treated as a loop. */
+    public static final int MAX_LINKS = 40;
 
     private final Trust trust;
     private final Deque<Path> remaining = new ArrayDeque<>();

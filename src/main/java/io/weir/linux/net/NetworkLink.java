@@ -31,6 +31,9 @@ public record NetworkLink(
         boolean isStandby,
         Optional<String> bus) {
 
+    /** The largest MTU of an Ethernet interface, in bytes (the kernel's ETH_MAX_MTU). */
+    public static final int MAX_MTU = 65_535;
+
     private static final int RTM_GETLINK = 18;
 
     /** The size of struct ifinfomsg. */

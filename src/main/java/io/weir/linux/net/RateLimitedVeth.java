@@ -1,5 +1,7 @@
 package io.weir.linux.net;
 
+import static io.weir.linux.net.NetworkLink.MAX_MTU;
+
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.Libc;
@@ -35,8 +37,6 @@ public record RateLimitedVeth(int first, int second) {
     private static final int TCA_TBF_PARMS = 1;
     private static final int TCA_TBF_BURST = 6;
     private static final int LINKLAYER_ETHERNET = 1;
-
-    private static final int MAX_MTU = 65_535;
 
     /**
      * The number of bytes that the token bucket (TBF) qdisc adds to each packet's size. Real packet sizes are

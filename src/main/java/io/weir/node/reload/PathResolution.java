@@ -1,6 +1,7 @@
 package io.weir.node.reload;
 
 import io.weir.linux.FileChanges.DirectoryEntry;
+import io.weir.linux.files.SafePath;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,9 +21,6 @@ import java.util.stream.StreamSupport;
  */
 public record PathResolution(Set<DirectoryEntry> entries) {
 
-    /** The kernel's limit on symlinks in one path. A path with more is treated as a loop. */
-    private static final int MAX_LINKS = 40;
-
     static PathResolution of(Path file) {
         Set<DirectoryEntry> entries = new LinkedHashSet<>();
         Path root = Path.of("/");
@@ -41,7 +39,7 @@ public record PathResolution(Set<DirectoryEntry> entries) {
             }
             entries.add(new DirectoryEntry(directory, next));
             Path child = directory.resolve(next);
-            if (Files.isSymbolicLink(child) && links++ < MAX_LINKS) {
+            if (Files.isSymbolicLink(child) && links++ < SafePath.MAX_LINKS) {
                 Path target = target(child);
                 directory = target.isAbsolute() ? root : directory;
                 elements(target).reversed().forEach(remaining::push);

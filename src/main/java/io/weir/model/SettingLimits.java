@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.model;
+
+/**
+ * Limits that the configuration's reader enforces, and to which {@code weir import} clamps the values of other
+ * programs. They are in the model because the importer may depend on no other package.
+ */
+public final class SettingLimits {
+
+    /** The highest error threshold of a circuit breaker. */
+    public static final int MAX_CIRCUIT_ERRORS = 1_000_000;
+
+    /** The shortest period over which a circuit breaker counts errors. */
+    public static final long MIN_CIRCUIT_WINDOW_MS = 1_000;
+
+    /** The longest window and the longest reset timeout of a circuit breaker. */
+    public static final long MAX_CIRCUIT_PERIOD_MS = 3_600_000;
+
+    /** The longest step of a slow start. */
+    public static final long MAX_RECOVERY_STEP_SECONDS = 3_600;
+
+    private SettingLimits() {}
+}
