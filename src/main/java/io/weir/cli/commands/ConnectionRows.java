@@ -12,6 +12,7 @@ import io.weir.cli.render.TextFormat;
 import io.weir.model.Flow;
 import io.weir.model.Plural;
 import io.weir.model.TranslatedSource;
+import io.weir.stats.Failure;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -121,7 +122,7 @@ final class ConnectionRows {
 
     private static List<?> cells(FailedView row) {
         String reason = row.reason()
-                .filter(text -> !text.equals(row.failure()) && !row.failure().equals("no_port"))
+                .filter(text -> !text.equals(row.failure()) && !row.failure().equals(Failure.NO_PORT.text()))
                 .map(text -> " (" + text + ")")
                 .orElse("");
         return List.of(

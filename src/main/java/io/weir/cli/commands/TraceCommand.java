@@ -15,6 +15,7 @@ import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.PcapFile;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.Plural;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -162,8 +163,8 @@ final class TraceCommand extends NodeCommand {
         // - A packet that Weir has fragmented. Weir translates the fragments, not the original packet.
         // - An ICMP error. It may be going to the client, not to the target.
         if (out.equals(in)
-                && packet.verdict().equals("forwarded")
-                && !packet.reason().equals(Optional.of("fragmented"))
+                && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
+                && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))
                 && !packet.in().icmp()) {
             out = "to " + packet.target().orElse("-");
         }

@@ -39,12 +39,19 @@ import java.util.function.Function;
  */
 final class Explainer {
 
+    // Reason codes are strings here, because this package may not use the data path's Reason enum. ReasonCodesTest
+    // checks these constants and the two collections below against that enum.
+    static final String DENIED = "denied";
+    static final String NO_TARGET = "no_target";
+    static final String LOCAL_TARGET = "local_target";
+    static final String NO_NEIGHBOUR = "no_neighbour";
+
     static final Map<String, String> REFUSALS = Map.ofEntries(
             Map.entry(
                     "not_service",
                     "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen"),
-            Map.entry("denied", "the client is denied, and gets no reply"),
-            Map.entry("no_target", "no target of the group takes new connections"),
+            Map.entry(DENIED, "the client is denied, and gets no reply"),
+            Map.entry(NO_TARGET, "no target of the group takes new connections"),
             Map.entry(
                     "no_target_of_family",
                     "the group has no target of the client's address family; add one, or set :mode :full-nat and :cross-family true"),
@@ -66,7 +73,7 @@ final class Explainer {
             Map.entry("link_unreachable", "the interface of the link-local target is gone"),
             Map.entry("forwarding_off", "forwarding is switched off on the client's interface; see 'weir doctor'"));
 
-    private static final Set<String> REFUSALS_FOR_ALL_TARGETS = Set.of("source_limited", "hello_rejected");
+    static final Set<String> REFUSALS_FOR_ALL_TARGETS = Set.of("source_limited", "hello_rejected");
 
     private final Snapshot snapshot;
     private final Question question;
@@ -189,7 +196,7 @@ final class Explainer {
 
     private void choice(ProxyStatus status) {
         rule(status.proxy()).ifPresent(text -> step("rule", text));
-        if (prediction.reason().equals(Optional.of("denied"))) {
+        if (prediction.reason().equals(Optional.of(DENIED))) {
             return;
         }
         Optional<SniRouteStatus> named = status.sniRoutes().stream()
@@ -240,7 +247,7 @@ final class Explainer {
     private Optional<String> rule(Proxy proxy) {
         Optional<Prefixes> allow = proxy.option(ProxyOption.ALLOW);
         Optional<Prefixes> deny = proxy.option(ProxyOption.DENY);
-        boolean isDenied = prediction.reason().equals(Optional.of("denied"));
+        boolean isDenied = prediction.reason().equals(Optional.of(DENIED));
         return (isDenied ? deny : allow)
                 .flatMap(list -> longestMatch(list.all())
                         .map(prefix -> (isDenied ? ":deny " : ":allow ")
@@ -289,7 +296,7 @@ final class Explainer {
                                 + (proxy.flatMap(status -> status.proxy().directReturn())
                                                 .isPresent()
                                         ? "must have " + question.vip().address() + " to reply directly"
-                                        : prediction.reason().equals(Optional.of("local_target"))
+                                        : prediction.reason().equals(Optional.of(LOCAL_TARGET))
                                                 ? "runs on this host"
                                                 : "must reply through this host")));
         step(
@@ -301,7 +308,7 @@ final class Explainer {
                         + prediction
                                 .reason()
                                 .filter(reason -> !REFUSALS.containsKey(reason))
-                                .map(reason -> reason.equals("no_neighbour")
+                                .map(reason -> reason.equals(NO_NEIGHBOUR)
                                         ? "; its MAC address is not known yet, or it does not answer ARP"
                                         : "; " + reason)
                                 .orElse(""));
