@@ -60,7 +60,7 @@ public final class RunConditions {
                     path,
                     lines.of(path),
                     cluster.bindAddress() + " is reachable by others; without a :keyring-file anyone can join: write"
-                            + " one, bind to a loopback address, or say :insecure true");
+                            + " one, bind to a loopback address, or set :insecure true");
         }
     }
 }

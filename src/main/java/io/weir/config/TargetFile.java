@@ -76,7 +76,7 @@ public final class TargetFile {
         return TargetSource.parse(host)
                 .map(source -> source.kind() == TargetSource.Kind.FILE
                         ? "no targets can be read from " + source.location()
-                                + ": 'weir check' says why; write the file first, or add :optional true"
+                                + ": 'weir check' shows why; write the file first, or add :optional true"
                         : "no SRV record with an address is known for " + source.location()
                                 + ": correct the name, or add it to DNS")
                 .orElse("no address is known for " + host + ": correct the name, or add it to DNS");

@@ -156,7 +156,7 @@ final class ClusterCommand extends NodeCommand {
     /** Returns one line for each peer or file whose configuration differs from the one that this node runs. */
     private static List<String> summary(DifferencesView view) {
         return differences(view).keySet().stream()
-                .map(other -> other + " differs from what this node serves: 'weir cluster diff' says where")
+                .map(other -> other + " differs from what this node serves: 'weir cluster diff' shows where")
                 .toList();
     }
 

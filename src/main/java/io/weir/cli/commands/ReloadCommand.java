@@ -85,7 +85,7 @@ final class ReloadCommand extends PrintingCommand {
         try {
             node.config(services()).ifPresent(file -> noteIfOtherFile(file, client));
         } catch (CommandFailure unknown) {
-            note("cannot tell whether the node runs this file: "
+            note("cannot check whether the node runs this file: "
                     + unknown.problems().getFirst());
         }
         return changes;

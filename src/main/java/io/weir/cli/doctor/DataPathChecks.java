@@ -89,7 +89,7 @@ public final class DataPathChecks {
             }
         });
         return names.stream()
-                .map(name -> problem(name + " has no target that takes connections: 'weir status' says why"))
+                .map(name -> problem(name + " has no target that takes connections: 'weir status' shows why"))
                 .toList();
     }
 
@@ -99,7 +99,7 @@ public final class DataPathChecks {
                 .flatMap(proxy -> proxy.listen().interfaces().stream())
                 .filter(name -> !modes.containsKey(name))
                 .forEach(name -> findings.add(problem("the data path is not attached to " + name
-                        + ": 'weir status' says why, or 'weir reload' applies a changed configuration")));
+                        + ": 'weir status' shows why, or 'weir reload' applies a changed configuration")));
         for (NetworkLink link : NetworkLink.all()) {
             XdpMode mode = modes.get(link.name());
             if (mode != null) {

@@ -111,7 +111,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         vips().forEach((vip, proxy) -> findings.add(
                 announced.contains(vip)
                         ? good("BIRD is asked to announce " + vip + " of " + proxy.name())
-                        : warning(vip + " of " + proxy.name() + " is not announced: 'weir status' says why")));
+                        : warning(vip + " of " + proxy.name() + " is not announced: 'weir status' shows why")));
         return findings;
     }
 
@@ -266,7 +266,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                 findings.add(
                         problem(
                                 "the VRRP instance " + instance
-                                        + " has a fault, so this host takes no VIP: 'weir ready' or 'journalctl -u keepalived' says why"));
+                                        + " has a fault, so this host takes no VIP: 'weir ready' or 'journalctl -u keepalived' shows why"));
             }
         });
         return findings.stream().distinct().toList();

@@ -83,7 +83,7 @@ final class HaproxyReader {
                 || Patterns.matches(directive.keyword(), "\\.(diag|notice|warning)")) {
             remarks.meaningless(directive);
         } else if (directive.keyword().equals(".alert")) {
-            throw directive.refusal("the file itself says: " + String.join(" ", directive.from(1)));
+            throw directive.refusal("the file raises an alert: " + String.join(" ", directive.from(1)));
         } else if (SECTIONS.contains(directive.keyword())) {
             sections.add(directive);
         } else if (sections.isEmpty()) {

@@ -54,7 +54,7 @@ final class KeepalivedVirtualServers {
         if (Patterns.matches(directive.keyword(), "(real|virtual|sorry)_server")) {
             remarks.breaks(
                     directive,
-                    "keepalived ignores it in this place; look for a brace or a keyword above that is wrong");
+                    "keepalived ignores it in this place; check the lines above for a wrong brace or keyword");
         } else if (Patterns.matches(directive.keyword(), "lvs_timeouts")) {
             remarks.differs(
                     directive,

@@ -22,7 +22,7 @@ final class ConfigurationDraft {
 
     static String of(SetupRequest request, InterfacePlacement place, boolean isShared, String options) {
         return """
-                ;; Written by `weir setup`. `weir check` says what is wrong with it; %s.
+                ;; Written by `weir setup`. `weir check` shows any errors in it; %s.
                 {:proxies
                  [%s]
 
@@ -189,7 +189,7 @@ final class ConfigurationDraft {
     /** Returns the settings that connect Weir to keepalived (for VRRP) or to BIRD (for BGP). */
     private static String vipKeys(SetupRequest request) {
         if (request.isPair()) {
-            return "\n  ;; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";
+            return "\n  ;; Where keepalived reports which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";
         }
         return request.peering().isPresent() ? "\n  :bgp {:enabled true}" : "";
     }

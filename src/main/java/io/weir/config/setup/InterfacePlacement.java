@@ -220,7 +220,7 @@ record InterfacePlacement(
     private static void requireRoute(Endpoint target, Network network) {
         if (target.address().isLinkLocal() && target.zone().isEmpty()) {
             throw new SetupException(
-                    "the backend " + target.address() + " is link-local: say on which interface, as in "
+                    "the backend " + target.address() + " is link-local: add its interface, as in "
                             + target.address() + "%eth1",
                     Part.TARGETS);
         }
@@ -290,7 +290,7 @@ record InterfacePlacement(
                     .map(name -> new Held(name, gateway, new Cidr(gateway, LINK_LOCAL_PREFIX)))
                     .orElseThrow(() -> new SetupException(
                             "the gateway " + gateway
-                                    + " is link-local, and no backend of its family says on which interface: name one with --target",
+                                    + " is link-local, and no backend of its family specifies an interface: name one with --target",
                             Part.GATEWAYS,
                             Part.TARGETS));
         }

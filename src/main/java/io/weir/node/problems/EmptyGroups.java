@@ -82,6 +82,6 @@ public final class EmptyGroups {
                         ? "this host has no route or link to any target of " + where
                                 + ": see 'ip route' and 'ip link' here"
                         : "every target of " + where + " has failed or is out of service: 'weir health " + name
-                                + "' says why");
+                                + "' shows why");
     }
 }

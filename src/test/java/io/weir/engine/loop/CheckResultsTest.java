@@ -173,7 +173,7 @@ class CheckResultsTest {
         found(2, Status.UNHEALTHY, "timeout");
         assertThat(emptyGroups())
                 .map(Outage::text)
-                .containsExactly("every target of web has failed or is out of service: 'weir health web' says why");
+                .containsExactly("every target of web has failed or is out of service: 'weir health web' shows why");
 
         foundNoRoute(2);
         assertThat(emptyGroups())
