@@ -49,7 +49,6 @@ public final class Membership implements AutoCloseable {
     private final PeerSearch search;
     private final NameClash clash = new NameClash();
     private final Aliases aliases;
-    private final Feed<MembershipEvent> events = new Feed<>();
     private final Links links;
     private final FlowLinks flows;
     private final ConfigLinks configs;
@@ -57,7 +56,7 @@ public final class Membership implements AutoCloseable {
     private final Optional<String> hostName;
     private final NodeNames names = new NodeNames();
     private final MembershipLog log = new MembershipLog(this::nameOf);
-    private final Feed<byte[]> gossips = new Feed<>();
+    private final MembershipChanges changes;
     private final LinkTransport transport;
     private volatile Supplier<Identity.Standing> standing = () -> Identity.Standing.UNKNOWN;
     private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
@@ -81,13 +80,14 @@ public final class Membership implements AutoCloseable {
         this.links = listen(settings, keyring);
         this.flows = new FlowLinks(links);
         this.configs = new ConfigLinks(this, links);
-        AllowlistCodec codec = new AllowlistCodec(this::seen);
+        this.changes = new MembershipChanges(peers, this::present, links, flows, log);
+        AllowlistCodec codec = new AllowlistCodec(changes::seen);
         this.transport = new LinkTransport(
                 address, links, codec, there -> aliases.resolve(there, System.nanoTime()), this::missing);
         this.swim = new Swim(
                 Swim.config(self, boot, seeds, settings.gossip(), settings.detection(), transport, codec),
                 settings.gossip(),
-                new NetworkEvents());
+                changes);
     }
 
     /** @throws IllegalStateException if this host's name does not resolve, or it has no address for peers to reach */
@@ -110,7 +110,7 @@ public final class Membership implements AutoCloseable {
                     settings.bindPort(),
                     security(keyring, settings),
                     this::identity,
-                    new NetworkEvents());
+                    new LinkEvents());
         } catch (IOException e) {
             throw new IllegalStateException(
                     "cannot listen for peers on " + settings.bindAddress().beforePort() + ":" + settings.bindPort()
@@ -180,7 +180,7 @@ public final class Membership implements AutoCloseable {
     }
 
     public Subscription<MembershipEvent> subscribe(int capacity) {
-        return events.subscribe(capacity);
+        return changes.subscribe(capacity);
     }
 
     /** Gossips at most 32 KiB to all nodes. The message may arrive twice, out of order or not at all. */
@@ -193,7 +193,7 @@ public final class Membership implements AutoCloseable {
 
     /** Subscribes to received gossip. Messages are queued, so that a slow subscriber cannot delay ping replies. */
     public Subscription<byte[]> subscribeToGossip(int capacity) {
-        return gossips.subscribe(capacity);
+        return changes.subscribeToGossip(capacity);
     }
 
     /** Queues a frame of shared target state for a peer. Returns false for a non-member or a full queue. */
@@ -262,7 +262,7 @@ public final class Membership implements AutoCloseable {
 
     /** Runs periodic maintenance, and returns the unreachable peers to contact next. Called every second. */
     private List<PeerAddress> missing() {
-        change(Roster::expire);
+        changes.expire();
         log.withoutForwardSecrecy(links.withoutForwardSecrecy());
         return search.next(present().size() > 1, links);
     }
@@ -279,34 +279,6 @@ public final class Membership implements AutoCloseable {
      */
     public List<PeerAddress> joining() {
         return olderNamesake().isPresent() ? List.of() : search.joining(links);
-    }
-
-    private void seen(Sighting sighting) {
-        change((roster, now) -> roster.seen(sighting, now));
-    }
-
-    private void change(BiFunction<Roster, Long, List<MembershipEvent>> change) {
-        synchronized (peers) {
-            change.apply(peers, System.nanoTime()).forEach(this::follow);
-        }
-    }
-
-    /** Opens or closes the links to a node after a membership event, and logs the event. Events arrive in order. */
-    private void follow(MembershipEvent event) {
-        switch (event) {
-            case MembershipEvent.Joined joined -> flows.to(joined.node(), joined.address());
-            case MembershipEvent.Restarted restarted -> flows.to(restarted.node(), restarted.address());
-            case MembershipEvent.Left left -> flows.left(left.node());
-            case MembershipEvent.Died died -> {
-                flows.dead(died.node(), present());
-                links.forget(died.boot(), died.address()); // a crashed host never closes its connections
-            }
-            case MembershipEvent.Suspected _, MembershipEvent.Recovered _, MembershipEvent.NameTaken _ -> {
-                // The links stay open, because a suspected node may still be alive.
-            }
-        }
-        log.write(event);
-        events.tell(event);
     }
 
     private void withdraw() {
@@ -333,7 +305,7 @@ public final class Membership implements AutoCloseable {
         links.close();
     }
 
-    private final class NetworkEvents implements Swim.Listener, LinkHandler {
+    private final class LinkEvents implements LinkHandler {
 
         @Override
         public String nameOf(NodeId node) {
@@ -380,24 +352,5 @@ public final class Membership implements AutoCloseable {
             return true;
         }
 
-        @Override
-        public void added(NodeId node, UUID start, PeerAddress there) {
-            change((all, now) -> all.added(node, start, there, now));
-        }
-
-        @Override
-        public void leaves(UUID start) {
-            change((all, now) -> all.leaves(start, now));
-        }
-
-        @Override
-        public void removed(UUID start) {
-            change((all, now) -> all.removed(start, now));
-        }
-
-        @Override
-        public void gossip(byte[] content) {
-            gossips.tell(content);
-        }
     }
 }
