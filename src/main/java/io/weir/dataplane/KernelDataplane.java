@@ -24,7 +24,6 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.CheckTable;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.Counters;
-import io.weir.dataplane.maps.DelayedBinding;
 import io.weir.dataplane.maps.HostTables;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
@@ -67,7 +66,6 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     private final LoadedPrograms loaded;
     private final BpfObjects objects;
     private final ConfigTables tables;
-    private final Settings settings;
     private final Counters counters;
     private final HalfOpenTargets halfOpen;
     private final FlowCommands commands;
@@ -75,14 +73,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     private final HostSetup host;
     private final LostFrames lost;
     private final PacketDelayLoop fragmentLoop;
-    private final PacketDelayLoop tickLoop;
+    private final SniRouting sniRouting;
     private final ShadowTargets shadowTargets;
     private final SourceNat sourceNat;
-    private boolean hasDelayedBinding;
-    private volatile Optional<String> delayedBindingRefusal = Optional.empty();
 
     private KernelDataplane(Settings settings, LoadedPrograms loaded, HostRecord record) {
-        this.settings = settings;
         this.loaded = loaded;
         this.objects = loaded.objects();
         BpfMap flows = objects.map(MapShape.FLOWS);
@@ -104,10 +99,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         this.lost = LostFrames.watch(objects::map);
         this.fragmentLoop = new PacketDelayLoop(PacketDelayLoop.Use.FRAGMENTS, record, objects);
         fragmentLoop.open();
-        this.tickLoop = new PacketDelayLoop(PacketDelayLoop.Use.TICK, record, objects);
-        if (objects.maps().containsKey(MapShape.HELLOS)) {
-            startDelayedBinding();
-        }
+        this.sniRouting = new SniRouting(objects, new PinDirectory(settings.pinPath()), record);
         this.shadowTargets = new ShadowTargets(objects::map, tables.targets(), System::nanoTime);
         this.sourceNat = new SourceNat(objects, tables, Sizes.of(settings), record);
         if (!settings.control().cluster().enabled()) {
@@ -197,7 +189,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
                     tables.apply(put);
                 }
                 case Write.PutSniRoute put -> {
-                    startDelayedBinding();
+                    sniRouting.start();
                     tables.apply(put);
                 }
                 default -> tables.apply(write);
@@ -213,14 +205,14 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     @Override
     public Optional<String> loadDelayedBinding() {
         return KernelErrors.translate(() -> {
-            startDelayedBinding();
-            return delayedBindingRefusal;
+            sniRouting.start();
+            return sniRouting.refusal();
         });
     }
 
     /** Returns why the kernel refused the BPF program for SNI routes; empty if there was no refusal. Thread-safe. */
     public Optional<String> delayedBindingRefusal() {
-        return delayedBindingRefusal;
+        return sniRouting.refusal();
     }
 
     /**
@@ -232,7 +224,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(() -> {
             loaded.attachments().reattachChangedInterfaces(host::stopRedirects);
             fragmentLoop.repair();
-            tickLoop.repair();
+            sniRouting.networkChanged();
             sourceNat.networkChanged(this);
             host.refresh();
         });
@@ -378,18 +370,6 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
      */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
         return new OwnFlowTable(objects::map, loaded.jiffies(), new ProxyNames(proxyNames), counters, commands);
-    }
-
-    /** Loads the program and maps for SNI routes. Called before the first such route is written. */
-    private void startDelayedBinding() {
-        if (hasDelayedBinding) {
-            return;
-        }
-        objects.preload(BpfObjects.TICK);
-        delayedBindingRefusal = DelayedBinding.start(objects);
-        new PinDirectory(settings.pinPath()).sets().add(objects.maps());
-        tickLoop.open();
-        hasDelayedBinding = true;
     }
 
     @Override

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.attach.PacketDelayLoop;
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.DelayedBinding;
+import java.util.Optional;
+
+/** The BPF programs and maps for SNI routes. They are large, so they are loaded only when a route needs them. */
+final class SniRouting {
+
+    private final BpfObjects objects;
+    private final PinDirectory pins;
+    private final PacketDelayLoop tickLoop;
+    private boolean isStarted;
+    private volatile Optional<String> refusal = Optional.empty();
+
+    /** Starts SNI routing at once if an earlier process has left its maps. */
+    SniRouting(BpfObjects objects, PinDirectory pins, HostRecord record) {
+        this.objects = objects;
+        this.pins = pins;
+        this.tickLoop = new PacketDelayLoop(PacketDelayLoop.Use.TICK, record, objects);
+        if (objects.maps().containsKey(MapShape.HELLOS)) {
+            start();
+        }
+    }
+
+    /** Loads the programs and pins the maps. Call this before writing an SNI route; further calls do nothing. */
+    void start() {
+        if (isStarted) {
+            return;
+        }
+        objects.preload(BpfObjects.TICK);
+        refusal = DelayedBinding.start(objects);
+        pins.sets().add(objects.maps());
+        tickLoop.open();
+        isStarted = true;
+    }
+
+    /** Returns why the kernel refused the BPF program for SNI routes; empty if there was no refusal. Thread-safe. */
+    Optional<String> refusal() {
+        return refusal;
+    }
+
+    void networkChanged() {
+        tickLoop.repair();
+    }
+}
