@@ -6,6 +6,8 @@ import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -132,6 +134,16 @@ class ArchitectureTest {
         assertThat(classesByName.keySet().stream()
                         .filter(name -> classesByName.get(name).size() > 1))
                 .containsExactlyInAnyOrder("Cluster", "Connections");
+    }
+
+    @Test
+    void no_source_file_of_the_product_has_more_than_400_lines() throws IOException {
+        try (Stream<Path> files = Stream.concat(Files.walk(Path.of("src/main/java")), Files.walk(Path.of("bpf")))) {
+            assertThat(files.filter(Files::isRegularFile))
+                    .allSatisfy(file -> assertThat(Files.readAllLines(file).size())
+                            .as("lines in %s; split the file by subject", file)
+                            .isLessThanOrEqualTo(400));
+        }
     }
 
     /**
