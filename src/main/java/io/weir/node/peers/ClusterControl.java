@@ -23,6 +23,7 @@ import io.weir.policy.Decision;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.DataPathCounts.Verdict;
 import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -93,12 +94,16 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
 
     @Override
     public SyncResult synchronise() {
-        long deadline = System.nanoTime() + SyncResult.PATIENCE.toNanos();
+        return synchronise(SyncResult.PATIENCE);
+    }
+
+    SyncResult synchronise(Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         if (!await(() -> joining().isEmpty(), deadline)) {
             throw new RefusedException(
                     RefusedException.Reason.NOT_NOW,
-                    "not in sync after " + SyncResult.PATIENCE.toSeconds() + " s, because no node has joined from "
-                            + joining() + ": check the load and the log of that node, and try again");
+                    "not synchronized after " + timeout.toSeconds() + " s, because a node has not joined yet: check the"
+                            + " load and the log of the node at " + joining() + ", and try again");
         }
         Set<NodeId> peers = service.membership().peers();
         service.facts().exchangeWithAll();

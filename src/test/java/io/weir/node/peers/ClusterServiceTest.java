@@ -1,9 +1,11 @@
 package io.weir.node.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.api.SyncResult;
 import io.weir.cluster.facts.LocalChecks;
+import io.weir.engine.RefusedException;
 import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
@@ -18,6 +20,7 @@ import io.weir.model.Settings;
 import io.weir.testing.FakeCounts;
 import io.weir.testing.MemoryDataplane;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -69,8 +72,14 @@ class ClusterServiceTest {
             Await.until("the timeout for finding peers has expired", joining.facts()::isReady);
             assertThat(joining.behind()).hasValue("the node at " + net + "2:" + PORT + " has not joined yet");
 
-            CompletableFuture<SyncResult> sync = CompletableFuture.supplyAsync(
-                    new ClusterControl(joining, engine, new FakeCounts())::synchronise, Thread::startVirtualThread);
+            ClusterControl control = new ClusterControl(joining, engine, new FakeCounts());
+            assertThatThrownBy(() -> control.synchronise(Duration.ZERO))
+                    .isInstanceOf(RefusedException.class)
+                    .hasMessageContaining("a node has not joined yet")
+                    .hasMessageContaining(net + "2:" + PORT);
+
+            CompletableFuture<SyncResult> sync =
+                    CompletableFuture.supplyAsync(control::synchronise, Thread::startVirtualThread);
             start(slow, engine);
             assertThat(sync.join().agreed()).containsExactly(new NodeId("lb-2"));
             Await.until("the node is ready", () -> joining.behind().isEmpty());
