@@ -191,7 +191,9 @@ done
 clean_up
 if [[ $all ]]; then
     procedures
-    wait "${groups[@]}"
+    for group in "${groups[@]}"; do
+        wait "$group" || echo "FAILED: a group of scripts stopped early" >>"$SHARED/failed"
+    done
     groups=()
     [[ ! -e $SHARED/failed ]] || { cat "$SHARED/failed" >&2 && exit 1; }
     all_blocks '*' | expect_followed
