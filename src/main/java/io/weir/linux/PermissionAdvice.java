@@ -28,8 +28,13 @@ public final class PermissionAdvice {
 
     /** Whether the calling thread has all capabilities needed to load and attach programs. */
     public static boolean hasCapabilities() {
-        // advice() returns REFUSED if no capability is missing.
-        return advice().equals(REFUSED);
+        try {
+            return hasCapabilities(
+                    Files.readAllLines(Path.of("/proc/thread-self/status")),
+                    Files.readSymbolicLink(Path.of("/proc/thread-self/ns/user")).toString());
+        } catch (IOException unreadable) {
+            return false;
+        }
     }
 
     /** Whether the calling thread has CAP_BPF or CAP_SYS_ADMIN, which it needs to open BPF maps. */
@@ -37,22 +42,16 @@ public final class PermissionAdvice {
         return (effective(KernelFile.lines("/proc/thread-self/status")) & (SYS_ADMIN | BPF)) != 0;
     }
 
-    static String advice() {
-        try {
-            return advice(
-                    Files.readAllLines(Path.of("/proc/thread-self/status")),
-                    Files.readSymbolicLink(Path.of("/proc/thread-self/ns/user")).toString());
-        } catch (IOException unreadable) {
-            return MISSING;
-        }
+    static String advice(boolean hasCapabilities) {
+        return hasCapabilities ? REFUSED : MISSING;
     }
 
-    /** Chooses the advice from the lines of /proc/PID/status, and the link target of /proc/PID/ns/user. */
-    static String advice(List<String> status, String users) {
+    /** Checks the capabilities, given the lines of /proc/PID/status and the link target of /proc/PID/ns/user. */
+    static boolean hasCapabilities(List<String> status, String users) {
         long held = effective(status);
         // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.
         boolean all = has(held, NET_ADMIN) && (has(held, SYS_ADMIN) || has(held, BPF | PERFMON));
-        return all && users.equals(HOST) ? REFUSED : MISSING;
+        return all && users.equals(HOST);
     }
 
     private static long effective(List<String> status) {

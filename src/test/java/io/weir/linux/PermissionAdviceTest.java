@@ -25,7 +25,9 @@ class PermissionAdviceTest {
             })
     void a_permission_error_mentions_capabilities_only_if_the_process_lacks_them(
             String who, String effective, String users, boolean present) {
-        assertThat(PermissionAdvice.advice(List.of("Name:\tjava", "CapEff:\t" + effective), users))
+        boolean found = PermissionAdvice.hasCapabilities(List.of("Name:\tjava", "CapEff:\t" + effective), users);
+
+        assertThat(PermissionAdvice.advice(found))
                 .isEqualTo(present ? PermissionAdvice.REFUSED : PermissionAdvice.MISSING);
     }
 }

@@ -31,10 +31,18 @@ final class Refusals {
     }
 
     private static List<String> details(String message, List<HttpError.Detail> details) {
-        return details.size() < 2
-                ? List.of(message.replaceFirst("^\\?", "")) // drop the "?" that marks a query parameter
-                : details.stream()
+        return switch (details.size()) {
+            case 0 -> List.of(message);
+            case 1 -> {
+                HttpError.Detail only = details.getFirst();
+                // A path that starts with "?" names a query parameter, which the user gave as an option.
+                String path = only.path().replaceFirst("^\\?", "");
+                yield List.of(path.isEmpty() ? only.message() : path + ": " + only.message());
+            }
+            default ->
+                details.stream()
                         .map(detail -> detail.path() + ": " + detail.message())
                         .toList();
+        };
     }
 }

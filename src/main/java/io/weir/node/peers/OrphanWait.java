@@ -22,6 +22,7 @@ final class OrphanWait {
     private final Supplier<Optional<String>> ask;
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
+    private boolean hasAsked;
 
     /**
      * @param ask queries the peers, which may take seconds. Returns empty if this node may continue. Returns the reason
@@ -35,7 +36,8 @@ final class OrphanWait {
     Optional<String> obstacle() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();
-            long delay = lastResult.equals(NOT_QUERIED) ? 0 : RETRY_MILLIS;
+            long delay = hasAsked ? RETRY_MILLIS : 0;
+            hasAsked = true;
             pendingQuery = CompletableFuture.supplyAsync(
                             ask,
                             CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start))
