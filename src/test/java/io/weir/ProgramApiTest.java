@@ -40,7 +40,7 @@ class ProgramApiTest {
     void the_public_api_does_not_expose_internal_packages() {
         assertThat(API)
                 .isNotEmpty()
-                .noneMatch(line -> line.matches(".*io\\.weir\\.(engine\\.[a-z]+|operations|dataplane|libbpf)\\..*"));
+                .noneMatch(line -> line.matches(".*io\\.weir\\.(engine\\.[a-z]+|node|dataplane|linux)\\..*"));
     }
 
     @Test

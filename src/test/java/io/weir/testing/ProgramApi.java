@@ -31,12 +31,32 @@ public final class ProgramApi {
             "io.weir.engine.DataplaneException",
             "io.weir.engine.RefusedException",
             "io.weir.model.Alignment",
+            "io.weir.model.AnnotatedList",
+            "io.weir.model.BgpStatus",
             "io.weir.model.BoundTargets",
             "io.weir.model.Change",
             "io.weir.model.Contradiction",
+            "io.weir.model.DisjointPorts",
             "io.weir.model.Feed",
+            "io.weir.model.Heap",
+            "io.weir.model.HeapNeed",
+            "io.weir.model.HeapShare",
+            "io.weir.model.KeyFile",
+            "io.weir.model.LogPause",
+            "io.weir.model.MappedList",
+            "io.weir.model.NodeLocation",
+            "io.weir.model.Outage",
+            "io.weir.model.PemFile",
+            "io.weir.model.Plural",
+            "io.weir.model.PoolRules",
+            "io.weir.model.Problems",
             "io.weir.model.Rules",
-            "io.weir.model.Spelling");
+            "io.weir.model.SavedText",
+            "io.weir.model.SourceUse",
+            "io.weir.model.Spelling",
+            "io.weir.model.TargetName",
+            "io.weir.model.UnusableFileException",
+            "io.weir.model.WebOrigin");
 
     private static final Pattern TYPE = Pattern.compile("io\\.weir\\.[\\w.$]+");
 
