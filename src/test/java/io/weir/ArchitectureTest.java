@@ -91,7 +91,7 @@ class ArchitectureTest {
      */
     @ParameterizedTest
     @CsvSource({
-        "config.importer.., model.. config.importer..",
+        "config.importer.., model.. config.schema config.importer..",
         "config.setup.., model.. config.setup..",
         "config.edn.., model.. config.edn..",
         "cluster.revision.., model.. engine linux.files cluster.revision..",

@@ -2,11 +2,11 @@
 package io.weir.config.importer;
 
 import io.weir.config.importer.Import.Effect;
+import io.weir.config.schema.SettingLimits;
 import io.weir.model.Cidr;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.ProxyOption;
-import io.weir.model.SettingLimits;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,8 +2,8 @@
 package io.weir.config.importer;
 
 import io.weir.config.importer.Import.Effect;
+import io.weir.config.schema.SettingLimits;
 import io.weir.model.ProxyOption;
-import io.weir.model.SettingLimits;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

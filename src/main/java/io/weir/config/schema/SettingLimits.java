@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.weir.model;
+package io.weir.config.schema;
 
 /**
  * Limits that the configuration's reader enforces, and to which {@code weir import} clamps the values of other
- * programs. They are in the model because the importer may depend on no other package.
+ * programs.
  */
 public final class SettingLimits {
 
