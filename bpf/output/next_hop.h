@@ -180,7 +180,8 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 	result = fib_lookup(context, &fib);
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
 		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
-	else if (result >= 0) /* a negative result means that the call itself failed; the hop then stays HOP_UNRESOLVED */
+	else if (result >=
+		 0) /* a negative result means that the call itself failed; the hop then stays HOP_UNRESOLVED */
 		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, family));
 }
 

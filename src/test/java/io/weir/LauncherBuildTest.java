@@ -73,8 +73,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void after_a_failed_sudo_build_the_files_belong_to_the_checkout_owner(@TempDir Path directory)
-            throws Exception {
+    void after_a_failed_sudo_build_the_files_belong_to_the_checkout_owner(@TempDir Path directory) throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = """
                 ROOT=$1 TARGET=$1/target SUDO_UID=1000 SUDO_GID=1000

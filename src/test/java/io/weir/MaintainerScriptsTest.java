@@ -119,8 +119,8 @@ class MaintainerScriptsTest {
      */
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(
-            String served, boolean starts) throws Exception {
+    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(String served, boolean starts)
+            throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
         assertThat(run("postinst", Map.of("STATE", "inactive", "SERVED", served), "configure"))

@@ -1,6 +1,5 @@
 package io.weir.cluster;
 
-import io.weir.cluster.MessageAllowlist.Sighting;
 import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
 import io.weir.cluster.link.Keyring;
@@ -14,7 +13,6 @@ import io.weir.flow.Replication;
 import io.weir.flow.persistence.PersistenceExchange;
 import io.weir.model.Cluster;
 import io.weir.model.Cluster.Seed;
-import io.weir.model.Feed;
 import io.weir.model.NodeId;
 import io.weir.model.Subscription;
 import java.io.IOException;
@@ -27,7 +25,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -351,6 +348,5 @@ public final class Membership implements AutoCloseable {
             peers.met(peer.node(), peer.boot(), peer.address());
             return true;
         }
-
     }
 }

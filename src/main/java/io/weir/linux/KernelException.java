@@ -58,7 +58,9 @@ public final class KernelException extends RuntimeException {
         if (log.contains("Failed to bump RLIMIT_MEMLOCK")) {
             return "CAP_BPF is missing: " + PermissionAdvice.MISSING;
         }
-        return error.number() == Errno.EPERM ? PermissionAdvice.advice(PermissionAdvice.hasCapabilities()) : error.advice();
+        return error.number() == Errno.EPERM
+                ? PermissionAdvice.advice(PermissionAdvice.hasCapabilities())
+                : error.advice();
     }
 
     private static String message(String operation, int errno, String log) {

@@ -41,8 +41,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failure_of_the_baseline_aborts_the_comparison_only_if_the_baseline_is_a_release()
-            throws Exception {
+    void a_failure_of_the_baseline_aborts_the_comparison_only_if_the_baseline_is_a_release() throws Exception {
         // The baseline is the version to compare with. If it is an unreleased commit, a failure only adds a note.
         Row row = against(REVISION, 2, 1, FAILS, 2);
 

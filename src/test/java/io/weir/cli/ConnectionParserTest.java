@@ -28,8 +28,7 @@ class ConnectionParserTest {
                 "{'protocol':'sctp','newer':{'client':'x','list':[{}]},'client':'c','newest':1,'state':'newer'}",
                 "{}"
             })
-    void the_streaming_parser_returns_the_same_connections_as_the_tree_parser(String row)
-            throws IOException {
+    void the_streaming_parser_returns_the_same_connections_as_the_tree_parser(String row) throws IOException {
         // The rows include missing, reordered and unknown fields.
         byte[] page = bytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
 

@@ -87,8 +87,7 @@ class TakeoverLimitTest extends TakeoverFixture {
     }
 
     @Test
-    void the_old_connection_limit_still_applies_after_a_crash_during_a_restart()
-            throws Exception {
+    void the_old_connection_limit_still_applies_after_a_crash_during_a_restart() throws Exception {
         // The new process crashes before it has replaced the BPF programs.
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))

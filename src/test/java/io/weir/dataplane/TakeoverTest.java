@@ -46,8 +46,7 @@ class TakeoverTest extends TakeoverFixture {
 
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource("ABI, NATIVE")
-    void no_flow_is_lost_if_an_upgrade_crashes_after_any_step(Change change, XdpMode mode)
-            throws Exception {
+    void no_flow_is_lost_if_an_upgrade_crashes_after_any_step(Change change, XdpMode mode) throws Exception {
         killAfterEachStep(change, mode);
     }
 

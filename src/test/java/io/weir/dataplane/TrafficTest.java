@@ -86,8 +86,8 @@ class TrafficTest {
         "NATIVE, 2001:db8:1::1, 2001:db8:2::2",
         "GENERIC, 10.0.1.1, 10.0.2.2"
     })
-    void the_data_path_tracks_a_connection_until_it_is_closed_or_deleted(
-            XdpMode mode, String vip, String target) throws Exception {
+    void the_data_path_tracks_a_connection_until_it_is_closed_or_deleted(XdpMode mode, String vip, String target)
+            throws Exception {
         lab.inside("lb", () -> TrafficLab.configure(dataplane, mode, vip, target));
         try (ServerSocket server = lab.listen(target)) {
             assertFirstConnectionIsTrackedUntilItCloses(server, vip, target);

@@ -149,8 +149,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_source_address_is_not_tested_without_a_valid_file_of_routed_addresses()
-            throws IOException {
+    void a_source_address_is_not_tested_without_a_valid_file_of_routed_addresses() throws IOException {
         reject("ip saddr " + SOURCE);
         // A node with an :address-hook would overwrite the file of routed addresses, which this test writes itself.
         // So the node runs without a hook, and only the doctor's copy of the configuration has one.

@@ -63,8 +63,7 @@ abstract class ManualFirewallCases {
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})
-    void the_documented_firewall_rules_let_clients_reach_backends_only_through_weir(XdpMode mode)
-            throws Exception {
+    void the_documented_firewall_rules_let_clients_reach_backends_only_through_weir(XdpMode mode) throws Exception {
         weir.runOrReconfigure(weir.text(site.desired(Settings.DEFAULT.withXdpMode(mode), 100)));
         assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
         site.client().forgetPathMtus(); // deletes the path MTU that an earlier case has learned

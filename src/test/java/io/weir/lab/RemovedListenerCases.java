@@ -24,8 +24,7 @@ abstract class RemovedListenerCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
-    void an_interface_without_listeners_stays_attached_until_its_last_connection_ends(String change)
-            throws Exception {
+    void an_interface_without_listeners_stays_attached_until_its_last_connection_ends(String change) throws Exception {
         String before = node.config(control.targets(100));
         String after = change.equals("moved")
                 ? before.replace("\"front\"", "\"back1\"")

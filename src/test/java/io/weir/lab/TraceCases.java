@@ -53,8 +53,7 @@ abstract class TraceCases {
     @ParameterizedTest
     @ValueSource(strings = {"tc", "generic", "native"})
     @Order(21)
-    void a_trace_shows_each_packet_before_and_after_translation(String mode)
-            throws IOException {
+    void a_trace_shows_each_packet_before_and_after_translation(String mode) throws IOException {
         weir.write(configurationFor(mode));
         console.post("reload", "");
         assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);

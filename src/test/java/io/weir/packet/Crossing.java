@@ -57,8 +57,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
      * {@code clients} is the address family of the clients.
      */
     static Setup sending(Setup setup, Family clients, int group) {
-        return setup.withSlots(
-                new Slice(group, clients), setup.slots().get(new Slice(group, other(clients))));
+        return setup.withSlots(new Slice(group, clients), setup.slots().get(new Slice(group, other(clients))));
     }
 
     static Family other(Family family) {

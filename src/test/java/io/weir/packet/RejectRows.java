@@ -154,9 +154,8 @@ final class RejectRows {
     /** Makes all targets unavailable and enables rejection. */
     static void nobody(Story story) {
         story.path().forgetSums(true);
-        story.node(setup -> setup.withListeners(setup.listeners().stream()
-                        .map(Listener::rejecting)
-                        .toList())
+        story.node(setup -> setup.withListeners(
+                        setup.listeners().stream().map(Listener::rejecting).toList())
                 .sending(Setup.GROUP));
     }
 

@@ -56,8 +56,8 @@ final class FactInvariants {
         switch (fact) {
             case SharedFact.Health health -> {
                 HealthTrack.Status own = node.engine().checks().status(target);
-                boolean isReported =
-                        health.byHand() || node.engine().checks().awaitingCheck().containsKey(target);
+                boolean isReported = health.byHand()
+                        || node.engine().checks().awaitingCheck().containsKey(target);
                 require(
                         node.isHealthy(target) == (isReported ? health.healthy() : own == HealthTrack.Status.HEALTHY),
                         "a target is as healthy as this node finds it, unless an operator or a new failure says otherwise",
@@ -77,7 +77,10 @@ final class FactInvariants {
                         circuit.open()
                                 || node.engine().circuit(target) instanceof Circuit.Closed
                                 || hasFailed.contains(target)
-                                        && !node.engine().conditions().circuit(target).isHeld(),
+                                        && !node.engine()
+                                                .conditions()
+                                                .circuit(target)
+                                                .isHeld(),
                         "a circuit that was closed is closed, unless this node's own checks have opened it",
                         target,
                         fact,

@@ -220,8 +220,8 @@ record InterfacePlacement(
     private static void requireRoute(Endpoint target, Network network) {
         if (target.address().isLinkLocal() && target.zone().isEmpty()) {
             throw new SetupException(
-                    "the backend " + target.address() + " is link-local: add its interface, as in "
-                            + target.address() + "%eth1",
+                    "the backend " + target.address() + " is link-local: add its interface, as in " + target.address()
+                            + "%eth1",
                     Part.TARGETS);
         }
         if (network.interfaceTo(target).isEmpty()) {

@@ -96,8 +96,7 @@ class TopFrameTest {
     }
 
     @Test
-    void failures_are_shown_per_target_or_per_proxy_if_no_target_was_chosen()
-            throws IOException {
+    void failures_are_shown_per_target_or_per_proxy_if_no_target_was_chosen() throws IOException {
         TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))
                 .anyMatch(line -> line.matches("a +t1 +50 +0 +7 +1 .*"))
