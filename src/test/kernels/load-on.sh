@@ -162,11 +162,12 @@ test_command() {
         -Xmx300m -Dweir.timeoutSeconds=600 ${MEGABYTES:+"-Dweir.megabytes=$MEGABYTES"} -cp "$WORK/runner:$launcher:$class_path" RunTests "${tests[@]}"
 }
 
-# Boots the guest and prints its output without terminal control sequences.
+# Boots the guest and prints its output without terminal control sequences. The kernel does not zero the memory that it allocates, because
+# the verifier allocates a lot and the emulator zeroes slowly.
 boot() {
     timeout --kill-after=10 "$SECONDS_TO_RUN" "${MACHINE[@]}" -accel tcg -m 1024 -smp 1 -nographic -no-reboot -nic none \
         -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap -kernel "$1" -initrd "$2" \
-        -append "console=$CONSOLE quiet panic=-1 mitigations=off rdinit=/init" </dev/null 2>&1 |
+        -append "console=$CONSOLE quiet panic=-1 mitigations=off init_on_alloc=0 rdinit=/init" </dev/null 2>&1 |
         sed -u 's/\r//g; s/\x1b[^a-zA-Z]*[a-zA-Z]//g'
 }
 
