@@ -307,7 +307,11 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* Reuse the closing flow for the new connection. Some modes, such as full NAT, need a new flow instead. */
+	/*
+	 * Reuse the closing flow for the new connection, with two exceptions:
+	 * - The target has closed the flow.
+	 * - mode_reopens() is true: the mode, such as full NAT, needs a new flow for the new connection.
+	 */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;

@@ -42,9 +42,11 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * Ignore the deleted flow at TC egress, except for an RST on a flow without source NAT. There are two reasons:
+	 * At TC egress, ignore the deleted flow, for two reasons:
 	 * - The packet may come from a target on this host, and belong to a new connection through another node.
 	 * - This hook cannot send an RST back.
+	 *
+	 * There is one exception: the packet is an RST, and the flow does not use source NAT.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

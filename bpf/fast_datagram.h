@@ -3,9 +3,9 @@
  * The XDP fast path for a :per-datagram listener, which picks a target for each UDP datagram; see open_datagram.h.
  * These datagrams belong to no established flow, so this path skips the flow lookup and its cache misses.
  *
- * A client may still have an old flow from before :per-datagram was enabled. With full NAT or direct server return, the
- * old flow gets no more packets and times out. With plain NAT, the target's replies still match the old flow and would
- * keep it alive, so the slow path must end it.
+ * A client may still have an old flow from before :per-datagram was enabled:
+ * - With full NAT or direct server return, the old flow gets no more packets, so it times out.
+ * - With plain NAT, the target's replies still match the old flow, so it would not time out. The slow path ends it.
  *
  * A rate limit, :hash-seed, :hairpin or :cross-family turns this path off. The path is tried only for datagrams whose
  * destination port is marked in settings.datagram_ports.
@@ -19,8 +19,8 @@
  * How many times per second the record of a :per-datagram flow is renewed. Weir keeps one record for each pair of
  * client socket and target, to translate the replies.
  *
- * The slow path does the renewal, when the next datagram arrives. The client may still have an ordinary flow from
- * before :per-datagram was enabled. The slow path then ends that flow too.
+ * When a renewal is due, the next datagram takes the slow path, which renews the record. The slow path also ends any
+ * old flow that the client still has from before :per-datagram was enabled.
  */
 #define RENEWALS_A_SECOND 4
 

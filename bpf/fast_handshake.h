@@ -25,8 +25,8 @@ struct unlocked_read {
  * Copies a flow record into scratch->entry, after fast_path.h has looked it up. Returns false if the record's first 8
  * bytes have changed since that lookup, or if the fast path cannot handle the flow's handshake.
  *
- * The copy cannot be used as a key for another lookup. For an IPv4 flow, entry->addresses is only partly filled in, so
- * read the client and the VIP from entry->flow.
+ * Do not use scratch->entry as a lookup key afterwards. For an IPv4 flow, entry->addresses is only partly filled in, so
+ * read the client and the VIP from entry->flow instead.
  */
 static __always_inline bool read_handshake(struct unlocked_read *read, struct scratch *scratch,
 					   const struct settings *settings)
@@ -48,8 +48,8 @@ static __always_inline bool read_handshake(struct unlocked_read *read, struct sc
 }
 
 /*
- * Returns true if this is certainly the only flow record with its client address and port. Call this function only for
- * a record that is stored in its home bucket.
+ * Returns true if this is certainly the only flow record with its client address and port. The record must be in its
+ * home bucket, which is the bucket that the client's address and port hash to.
  */
 static __always_inline bool is_sole_record(const struct unlocked_read *read, __u32 id)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Inserts a new flow for the XDP fast paths. This covers only the common case: no other flow has the same client
- * address and port. In full NAT, the first source port that is tried must also be free.
+ * Inserts a new flow for the XDP fast paths. This file handles only the common case, in which these conditions hold:
+ * - No other flow has the same client address and port.
+ * - If the flow uses full NAT, the first source port that is tried is free.
  */
 #ifndef WEIR_FAST_INSERT_H
 #define WEIR_FAST_INSERT_H

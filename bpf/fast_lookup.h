@@ -25,7 +25,10 @@ static __always_inline __u64 cross_family_bit(const struct packet *packet)
 	return 1ULL << (bpf_ntohl(packet->key.destination[0]) + bpf_ntohs(packet->key.destination_port)) % 64;
 }
 
-/* Whether a packet may go from an IPv4 client to an IPv6 target. Such flows are stored in the IPv6 format. */
+/*
+ * Whether this packet might belong to a flow from an IPv4 client to an IPv6 target. Such flows are stored in the IPv6
+ * format.
+ */
 static __always_inline bool may_cross_to_ipv6(const struct packet *packet, enum direction direction,
 					      const struct settings *settings)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for established flows. It handles a packet if the next hop is cached, and only the flow's timestamp
- * and counters need an update. The result is the same as in the slow path, balance(). A SYN is left to fast_syn.h. For
- * the rest of a handshake, this code finds the flow and leaves the packet to fast_handshake.h.
+ * The XDP fast path for established flows. It handles a packet if two conditions hold: the next hop is cached, and the
+ * flow needs no update except for its timestamp and counters. The result is the same as in the slow path, balance(). A
+ * SYN is left to fast_syn.h. For the rest of a handshake, this code finds the flow and leaves the packet to
+ * fast_handshake.h.
  *
  * This code is faster because each function is inlined for one address family and one direction, which keeps the
  * variables in registers.
@@ -252,7 +253,7 @@ static __always_inline int forward_found_reply(hook_context *context, struct pac
 	return forward_found(context, packet, frame, found, DIRECTION_REPLY, MODE_NAT, settings);
 }
 
-/* Forwards a target's packet. "may_be_full_nat" is false if the destination cannot be a NAT source address. */
+/* Forwards a target's packet. "may_be_full_nat" says whether its destination could be a NAT source address. */
 static __always_inline int forward_reply(hook_context *context, struct packet *packet, void *frame,
 					 bool may_be_full_nat, const struct settings *settings)
 {

@@ -3,8 +3,9 @@
  * Translates ICMP errors about flows, so that path MTU discovery and "unreachable" messages work.
  *
  * An ICMP error contains ("quotes") the start of the packet that caused it, and travels in the opposite direction. So
- * its flow is looked up with the quote's source and destination swapped. An error about a client's packet is rewritten
- * like a reply, and an error about a reply like a client's packet.
+ * its flow is looked up with the quote's source and destination swapped. An error about a client's packet goes to the
+ * client, so it is rewritten like a reply. An error about a reply goes to the target, so it is rewritten like a
+ * client's packet.
  *
  * An error never changes its flow's state. With direct server return, the error is forwarded to the target unchanged.
  */
@@ -88,8 +89,8 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 }
 
 /*
- * Selects the target for an ICMP error that matches no flow on this node, and fills in scratch->rewrite. This is
- * possible in two cases:
+ * Selects the target for an ICMP error that matches no flow on this node, and fills in scratch->rewrite. A target can
+ * be selected without a flow in two cases:
  *
  * - With direct server return, all nodes select targets by the same hash. Hashing the quoted packet finds its target.
  * - With :per-datagram, any target may have sent the quoted packet. The error is load-balanced like a new datagram, so

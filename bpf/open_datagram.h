@@ -8,8 +8,10 @@
  *
  * For these records, the flow table's hash also covers the target. A record expires after the UDP timeout.
  *
- * Peers have no copy of the records, so replies that are in flight during a failover are lost. An ICMP error from the
- * client's side is balanced like a datagram, so it can miss the target whose reply caused it.
+ * Peers have no copy of the records, so replies that are in flight during a failover are lost.
+ *
+ * A target's reply can cause an ICMP error on the client's side. Weir selects a target for that error as it does for a
+ * datagram. So the error may not reach the target that sent the reply.
  */
 #ifndef WEIR_OPEN_DATAGRAM_H
 #define WEIR_OPEN_DATAGRAM_H

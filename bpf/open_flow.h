@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of the packet pipeline, balance(), that create a half-open flow for the listener in scratch->service. The
- * Maglev table selects the flow's target. If the selected target cannot serve this client address and port, another
- * target is chosen.
+ * Creates a half-open flow for the listener in scratch->service. These functions are steps of the packet pipeline,
+ * balance(). The Maglev table selects the flow's target. If the selected target cannot serve this client address and
+ * port, another target is chosen.
  */
 #ifndef WEIR_OPEN_FLOW_H
 #define WEIR_OPEN_FLOW_H
@@ -93,9 +93,9 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 }
 
 /*
- * Assigns the flow in scratch->entry to the target with this index. Returns true if there is a conflict:
+ * Assigns the flow in scratch->entry to the target with this index. Returns true if there is one of these conflicts:
  * - The target cannot answer this client.
- * - Or the client's address and port already have a flow to this target through another VIP.
+ * - The client already has a flow from the same port to this target, through another VIP.
  */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {

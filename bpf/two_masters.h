@@ -114,8 +114,8 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Whether this is a neighbour's first attempt to resolve key->address since the other VRRP master last announced that
- * address. Returns false if there was no recent announcement.
+ * Whether this request is the neighbour's first attempt to resolve key->address. Attempts are counted from the other
+ * VRRP master's last announcement of that address. Returns false if there was no recent announcement.
  *
  * A neighbour that gets no answer retries after about a second (RFC 4861 section 10, RFC 1122 section 2.3.2.1). So
  * requests within half a second count as one attempt. For example, Linux can send two solicitations at once for an IPv6

@@ -334,7 +334,8 @@ static __always_inline enum step confirm_flow(hook_context *context, struct scra
 
 		close_unconfirmed(context, scratch, &closing);
 		word = flow_next(word, closing.event, closing.flags);
-	} else if (is_closed_unseen(&entry->flow, word)) { /* DSR hides the target's FIN, so assume it was sent */
+	} else if (is_closed_unseen(&entry->flow, word)) {
+		/* The client has sent a FIN. DSR hides the target's FIN, so assume that the target has sent one too. */
 		word = flow_next(word, ON_FLAGS, BOTH_FINS);
 	}
 	result = confirm_by_packet(entry, word);

@@ -71,11 +71,11 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 /*
  * Returns how long an idle flow stays in the table.
  *
- * - Normally, the flow stays for the retention time (RFC 5382, RFC 4787). It outlives its idle timeout because the
- *   target may still answer.
- * - If the table is filling up, the flow stays only for the idle timeout.
- * - After a client's RST, the flow still stays for the idle timeout, because the RST may be forged. If the table is
- *   above its high watermark, the short closing timeout applies instead.
+ * Normally that is the retention time (RFC 5382, RFC 4787). The flow outlives its idle timeout because the target may
+ * still answer. If the table is filling up, the flow stays only for the idle timeout.
+ *
+ * A client's RST may be forged, so it only shortens the time to the idle timeout. But if the table is above its high
+ * watermark, an RST shortens the time further, to the closing timeout.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -118,8 +118,10 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 /*
  * Whether to report a failed handshake when this half-open flow times out.
  *
- * A reply that arrives on an unexpected interface sets the flag ANSWERED_UNPROVEN. The target may then have answered,
- * so no failure is reported. With direct server return, every new flow has this flag, so the flag is ignored.
+ * No failure is reported if the flag ANSWERED_UNPROVEN is set. The flag means that a reply arrived on an unexpected
+ * interface, so the target may have answered.
+ *
+ * Direct server return is an exception. All its flows start with this flag, so the flag says nothing about a reply.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -148,8 +150,8 @@ __noinline bool load_if_failed(__u32 id)
 }
 
 /*
- * Frees a half-open flow that has timed out. An incomplete handshake counts as a timeout of the target, unless the flow
- * has an ANSWERED_* flag. A direct server return flow starts with such a flag.
+ * Frees a half-open flow that has timed out. An incomplete handshake counts as a timeout of the target, but only if no
+ * flag is set in flow->answered. Direct server return flows start with a flag set, so they are not counted.
  */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
@@ -291,8 +293,8 @@ __noinline int bucket_probe(__u32 index, bool mark)
 }
 
 /*
- * Applies the timeouts to the flows of a bucket. Free slots are skipped, and for an active established flow only the
- * timestamp is checked.
+ * Applies the timeouts to the flows of a bucket. As a shortcut, an established flow is usually skipped if its timestamp
+ * shows a recent packet.
  */
 __noinline int bucket_examine(__u32 number)
 {

@@ -66,8 +66,8 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 /*
  * Sends the error response for a packet that balance() could not forward.
  *
- * The packet may be a SYN that SNI routing generated for the target. The client has completed its handshake with this
- * host by then, so the response is an RST on the client's established connection.
+ * One case is special: the packet is a SYN that SNI routing itself generated to connect to the target. The client is
+ * already connected to this host at that point. So this function sends the client an RST for that connection.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
@@ -247,7 +247,8 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 	case BIND_REDIRECTED:
 		return TC_ACT_REDIRECT;
 	default:
-		return drop(binding->reason); /* don't return TC_ACT_STOLEN, because TCX treats it as "continue" */
+		/* Discard the packet with drop(). TC_ACT_STOLEN would not work, because TCX treats it as "continue". */
+		return drop(binding->reason);
 	}
 }
 

@@ -41,8 +41,8 @@ static __always_inline bool is_in_our_namespace(__u64 device, const struct setti
 }
 
 /*
- * Whether an error means that the driver accepts no XDP frames at all, as opposed to a full queue or a link that is
- * down.
+ * Whether an error means that the driver accepts no XDP frames at all. Returns false if the error only means that a
+ * queue is full or that the link is down.
  */
 static __always_inline bool is_refusal(int error)
 {

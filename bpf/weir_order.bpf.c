@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Executes commands from user space that read or change single flows. The commands store the flows that peers
- * replicate, list and end flows for an operator, and copy flows during an upgrade. Only one thread runs this program,
- * but packets on other CPUs may change the same flows concurrently.
+ * Executes commands from user space that read or change single flows. User space sends these commands to:
+ *
+ * - store flows that were replicated from peers
+ * - list or end flows for an operator
+ * - copy flows during an upgrade
+ *
+ * Only one thread runs this program, but packets on other CPUs may change the same flows concurrently.
  */
 #include "order/entry.h"
 #include "order/ownership.h"

@@ -115,14 +115,14 @@ __noinline bool find_translated_reply(hook_context *context, struct scratch *scr
 }
 
 /*
- * Whether this is a client's IPv4 packet that a peer has already translated, for a target on this host. It happens as
- * follows:
+ * Whether a peer has already translated this IPv4 packet, which goes from a client to a target on this host. That
+ * happens as follows:
  * 1. A full NAT flow begins on this host, and gets one of this host's addresses as its NAT source address.
  * 2. The client's packets start to arrive at the peer instead, for example after a failover.
  * 3. The peer gives them the same NAT source address, and forwards them to this host.
  *
- * The caller must send the packet to the loopback interface, because only there does the kernel accept a local source
- * address.
+ * The packet's source is then one of this host's own addresses. The kernel accepts such a packet only on the loopback
+ * interface, so the caller must send it there.
  */
 __noinline bool is_translated_request(struct scratch *scratch)
 {

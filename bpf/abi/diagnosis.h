@@ -152,15 +152,15 @@ enum choice_by {
 };
 
 /*
- * The input and output of the command "weir explain". User space writes the client and the VIP in "ends", and the
- * fields "name", "wildcard" and "interface". The BPF program weir_explain writes all other fields.
+ * The input and output of the command "weir explain". The inputs are "name", "wildcard", "interface", and the client
+ * and VIP fields of "ends". The BPF program weir_explain fills in all other fields.
  */
 struct question {
 	struct flow_ends ends;
 	struct sni_key name;
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
-	__u16 reason;	   /* an enum reason. For a refused connection it says why; otherwise it says how the packet is sent */
+	__u16 reason;	   /* an enum reason: why the connection is refused, or else how its packet is sent */
 	/*
 	 * True if the connection in "ends" has already ended. The target in "ends" is then the one that a new
 	 * connection from the same client port would get.

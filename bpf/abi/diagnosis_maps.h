@@ -17,7 +17,7 @@ struct {
 	__type(value, __u64);
 } failure_counts SEC(".maps");
 
-/* The data path writes the six maps from "failure_marks" to "tracings". */
+/* The next six maps are written by the data path. */
 #define FAILURE_MARKS 4096
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

@@ -36,7 +36,7 @@ enum flow_state {
 	 * evicted before flows in this state.
 	 */
 	FLOW_GUEST = 12,
-	/* A TCP connection that stayed half open because the table was full, and whose target has since sent a FIN. */
+	/* Like FLOW_GUEST (still half open because the table was full), but the target has sent a FIN. */
 	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
@@ -309,9 +309,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * The client address that the target sees in this health check. It is used only if the VIP and the target have
-	 * different address families. The health check acts as the client, so this is an address of this host, in the
-	 * VIP's family.
+	 * An address of this host in the VIP's address family. If the VIP is IPv4 and the target IPv6, or vice versa,
+	 * the health check uses this address as its source. Otherwise the field is unused.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

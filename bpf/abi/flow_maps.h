@@ -74,8 +74,9 @@ struct {
 } expiry_state SEC(".maps");
 
 /*
- * The connections that clients open through this host to a target's own address instead of a VIP (see flow/direct.h).
- * The key has the addresses and ports of the target's replies. Writer: data path.
+ * Direct connections, see flow/direct.h. A direct connection passes through this host, but the client connects to a
+ * target's own address instead of a VIP. The key has the addresses and ports of the target's replies. Writer: data
+ * path.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

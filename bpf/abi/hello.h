@@ -23,8 +23,11 @@ WEIR_ASSERT_SIZE(struct sni_key, 264);
 /*
  * The result of parsing a connection's first bytes as a TLS ClientHello.
  *
- * With outcomes 1 to 6, no SNI route applies, so the target is chosen by the client's address or from the default
- * group. If the listener has SERVICE_REJECT_UNNAMED, outcomes 3 to 6 reset the connection instead.
+ * No SNI route applies to the outcomes from HELLO_UNKNOWN_NAME to HELLO_INCOMPLETE. The target is then chosen by the
+ * client's address, or taken from the default group.
+ *
+ * The listener flag SERVICE_REJECT_UNNAMED changes this for the outcomes from HELLO_UNREADABLE to HELLO_INCOMPLETE: the
+ * connection is reset instead.
  */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
@@ -162,7 +165,7 @@ struct hello {
 };
 WEIR_ASSERT_SIZE(struct hello, 19576);
 
-/* One set of the set-associative table of connections that wait for a target, see sni/hello_table.h. */
+/* One bucket ("set") of the hash table that holds the connections waiting for a target, see sni/hello_table.h. */
 struct hello_set {
 	__u32 lock;
 	__u16 waiting;			    /* bit n is set if entry n holds a connection that waits for a target */
@@ -177,8 +180,10 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
 	/*
-	 * The smallest MSS that the proxy's targets have announced; 0: none yet. A target's MSS counts only if it is
-	 * smaller than the client's MSS, because some targets just repeat the client's value.
+	 * The smallest MSS that the proxy's targets have announced; 0: none yet.
+	 *
+	 * Some targets just echo the client's MSS. Recording an echoed value would let one client lower the MSS for all
+	 * clients. So a target's MSS is recorded only if it is smaller than the client's MSS.
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
@@ -197,7 +202,7 @@ struct hello_scratch {
 	struct route route;
 	__u32 hash;	    /* "hash" selects a struct hello_set, and "way" is the connection's index in that set */
 	__u32 way;
-	__u32 proxy;	    /* proxy, flags and timeout are copied from the listener, if the packet is from a client */
+	__u32 proxy;	    /* for a client's packet, "proxy", "flags" and "timeout" are copied from the listener */
 	__u32 flags;	    /* enum service_flag */
 	__u32 timeout;	    /* how long to wait for the ClientHello (:hello-timeout-ms), in jiffies */
 	__u32 transport;    /* the offset of the TCP header in the packet that has arrived */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps that only weir_hello, the BPF program for SNI routing, uses. They take 80 MB, so they are not created until
+ * The maps for SNI routing. Only the BPF program weir_hello uses them. They take 80 MB, so they are not created until
  * an SNI route is configured. The data path writes them.
  */
 #ifndef WEIR_ABI_HELLO_MAPS_H
@@ -38,8 +38,8 @@ struct {
 
 /*
  * The TCP options that the targets of each proxy accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the array's
- * size. If several proxies share an element, Weir offers a TCP option to their clients only if all their targets accept
- * the option.
+ * size, so several proxies can share an element. In that case, Weir offers a TCP option to clients only if the targets
+ * of all these proxies accept it.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

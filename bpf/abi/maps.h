@@ -30,7 +30,9 @@ struct {
 	__type(value, struct client_hop);
 } client_hops SEC(".maps");
 
-/* The counters of each target. User space clears an element when it assigns that index to a new target. */
+/*
+ * The counters of each target, by target index. User space clears the counters when it gives an index to a new target.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
 	__uint(max_entries, WEIR_TARGETS);
@@ -164,11 +166,13 @@ struct {
 } target_limits SEC(".maps");
 
 /*
- * Timestamps, in jiffies, for the case that two VRRP masters have the same address; see two_masters.h. Writer: data
+ * Timestamps, in jiffies, that are used when two VRRP masters have the same IP address; see two_masters.h. Writer: data
  * path. There are two kinds of entries:
  *
- * - The key has no MAC. The value is when another host last announced the address, by ARP or neighbour discovery.
- * - The key has a neighbour's MAC. The value is when that neighbour first asked for the address after the announcement.
+ * - A key without a MAC stores the time of another host's last announcement of the IP address (by ARP or neighbour
+ *   discovery).
+ * - A key with a neighbour's MAC stores the time of that neighbour's first request for the IP address after the
+ *   announcement.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

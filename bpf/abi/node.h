@@ -41,8 +41,11 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * This struct is a map key. The data path looks up only keys in which "proxy" is 0. User space also stores a
-	 * key with the ID of each proxy that used to listen on the interface, and reads those keys after a restart.
+	 * This struct is a map key. The map has two kinds of keys for an interface:
+	 *
+	 * - "proxy" is 0. The data path looks up only this key.
+	 * - "proxy" is the ID of a proxy that used to listen on the interface. User space stores these keys so that it
+	 *   can read them back after a restart.
 	 */
 	__u32 proxy;
 };
@@ -65,12 +68,12 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * A key of the map "announcements". The map is used while two VRRP masters have the same address (see two_masters.h).
- * It has two kinds of entries:
+ * A key of the map "announcements". The map is used while this host and another host are both VRRP master for the same
+ * address (see two_masters.h). There are two kinds of keys:
  *
- * - An entry with a zero "mac" records that the other master has announced "address" on "interface".
- * - Any other entry records that the neighbour with this MAC asked for "address", and that this host dropped the
- *   request.
+ * - "mac" is zero: the other master has announced "address" on "interface".
+ * - "mac" is a neighbour's MAC: this host has dropped that neighbour's ARP request or neighbour solicitation for
+ *   "address".
  */
 struct announcement_key {
 	struct own_address address;
@@ -127,7 +130,10 @@ struct settings {
 	__u32 udp_timeout;
 	__u32 syn_timeout;
 	__u32 closing_timeout;
-	/* The most flows that this node forwards. The table has extra room for the same number of peers' flows. */
+	/*
+	 * The maximum number of flows that this node forwards. In addition, the table can hold up to "max_flows" flows
+	 * that are replicated from peers.
+	 */
 	__u32 max_flows;
 	/*
 	 * The number of flows at which the table counts as nearly full. Weir then saves space in two ways:
@@ -230,7 +236,8 @@ struct event {
 	__u32 target;
 	__u32 proxy;
 	__u32 duration; /* jiffies from when the flow was established to its last packet */
-	__u32 idle;	 /* jiffies from the last packet to this event; a flow that times out is reported long after its last packet */
+	/* Jiffies from the flow's last packet to this event. The value is large if the flow has timed out. */
+	__u32 idle;
 	__u32 handshake; /* EVENT_OPENED: microseconds from the SYN to the SYN-ACK, or 0 if unknown; 0 for other events */
 	__u8 type;	 /* enum event_type */
 	__u8 protocol;

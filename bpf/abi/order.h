@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Defines the commands (ORDER_*) with which user space changes single flows. Most commands manage replicas, which are
- * this node's copies of the flows of its peers. Identifiers call a replica a "shadow". See abi.h for the layout rules.
+ * Defines the commands (ORDER_*) with which user space changes single flows. Most commands manage replicas. A replica
+ * is this node's copy of a peer's flow. In the code, a replica is called a "shadow". See abi.h for the layout rules.
  */
 #ifndef WEIR_ABI_ORDER_H
 #define WEIR_ABI_ORDER_H
@@ -79,7 +79,7 @@ struct flow_order {
 	__be16 source_port;
 	__u8 source;
 	__u8 mode;
-	/* Only ORDER_ADOPT uses the fields below, unless a field's comment names other commands. */
+	/* The fields below are used only by ORDER_ADOPT. Exceptions are noted in the comments of the fields. */
 	__u8 state;
 	/*
 	 * Bits of enum flow_flag. ORDER_ADOPT reads all of them. The other commands read only FLOW_CLOSE_FLAGS, except

@@ -19,8 +19,8 @@ struct load {
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
 	/*
-	 * The number of incomplete handshakes, in two one-second intervals by start time. pending[0] covers the
-	 * interval of the last SYN, and pending[1] covers the interval before it.
+	 * The number of incomplete handshakes. pending[0] counts those that began in the same second as the last SYN.
+	 * pending[1] counts those that began in the second before.
 	 */
 	__s32 pending[2];
 	__u32 pad[11];

@@ -10,8 +10,8 @@
 /*
  * Why a packet was not forwarded normally. The map "verdicts" has a counter for each reason.
  *
- * This table is the only definition of the reasons. enum reason and is_drop() expand it, and src/launcher/reasons.sh
- * generates the Java enum and the dashboard's table from it. Each row is one line:
+ * This table is the only definition of the reasons. "enum reason" and is_drop() are built from it by macro expansion.
+ * The script src/launcher/reasons.sh generates the Java enum and the dashboard's table from it. Each row is one line:
  *
  *     X(name, number, verdict, the dashboard's severity while the counter is rising, the explanation for operators)
  *
@@ -20,7 +20,7 @@
  * - PASSED: the kernel gets the packet unchanged.
  * - PASSED_REWRITTEN: the kernel gets it translated, and does what a router does (ARP, ICMP, options, fragmentation).
  * - FORWARDED: it is sent as usual, and the reason is only counted.
- * - DROPPED: it is discarded, and for some reasons answered with an RST or an ICMP error (TOO_BIG, for example).
+ * - DROPPED: it is discarded. With certain reasons, such as TOO_BIG, the sender gets an RST or an ICMP error.
  * - DROPPED_ELSEWHERE: like DROPPED, but the packet does not go through refuse(); a NIC may drop it, for example.
  *   is_drop() returns false for these reasons. Operators see the verdict DROPPED.
  * - TAKEN: SNI routing has consumed it. SNI routing answers the client itself until it has a target, see sni/bind.h.
@@ -79,7 +79,7 @@
 	X(TABLE_FULL, 23, FORWARDED, WARN, "The flow table is full, so the records of new connections can be evicted: raise :max-connections, or shorten the timeouts. UDP may use half of the table.") \
 	/* The packet's new flow evicted a half-open flow that had not timed out. */ \
 	X(HALF_OPEN_EVICTED, 24, FORWARDED, WARN, "A SYN flood, or more concurrent handshakes than the flow table can hold.") \
-	/* A target's reply arrived on an unexpected interface. It may be forged, so it does not update the flow. */ \
+	/* A target's reply arrived on an unexpected interface. It may be forged, so it cannot change flow->state. */ \
 	X(REPLY_UNPROVEN, 25, FORWARDED, WARN, "Replies arrive on another interface than the route to the target uses: make the routing symmetric.") \
 	/* All targets of the group have weight zero, or the flow's target was removed. */ \
 	X(NO_TARGET, 26, DROPPED, BAD, "All weights of the group are zero, or the target was removed: see the reasons in the table of targets.") \

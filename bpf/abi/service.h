@@ -31,9 +31,9 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 #define RANGE_BITS 176 /* the number of bits before the port in struct service_key */
 
 /*
- * Bits of service.flags and route.flags. After an upgrade that only adds flags, Weir keeps using the maps that the
- * older version wrote. So add new flags at the end, never reuse a bit, and make an unset flag mean the previous
- * behavior.
+ * Bits of service.flags and route.flags. Adding a flag does not make an upgrade replace the maps, so a new Weir version
+ * may read flags that an older version wrote. Therefore add new flags at the end, and never reuse a bit. When a new
+ * flag is not set, Weir must behave as it did before that flag existed.
  */
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
@@ -119,8 +119,8 @@ WEIR_ASSERT_SIZE(struct group, 8);
 struct answer {
 	__u64 full_at; /* when the token bucket that limits ICMP errors will be full again, see select/limit.h */
 	/*
-	 * The IP packet. An RST or ICMP error has at most 1,280 bytes, but the verifier does not know that. For the
-	 * verifier, the packet can have ANSWER_LENGTHS bytes plus headers, so the array must hold that much.
+	 * The IP packet. An RST or ICMP error has at most 1,280 bytes, but the verifier does not know that. It assumes
+	 * up to ANSWER_LENGTHS bytes plus headers, so the array must be that large.
 	 */
 	__u8 packet[ANSWER_LENGTHS + 120];
 };

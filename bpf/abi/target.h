@@ -12,7 +12,8 @@
  * and the TC program must do it.
  */
 #define HOP_BY_TC 0x40000000u	     /* the interface does not accept frames that XDP redirects */
-#define HOP_NO_NEIGHBOUR 0x80000000u /* the hop's MAC is unknown: let the kernel resolve it; retry on the next packet */
+/* The hop's MAC is unknown, so the kernel must resolve it. The hop is looked up again for the next packet. */
+#define HOP_NO_NEIGHBOUR 0x80000000u
 #define HOP_NUMBER 0x3fffffffu
 
 /* Special values of hop.interface. */
@@ -40,7 +41,7 @@ WEIR_ASSERT_SIZE(struct client_hop, 32);
 
 struct target {
 	__be32 address[4];
-	__be16 port; /* 0: keep the client's destination port */
+	__be16 port; /* if 0, Weir uses the port that the client connected to */
 	__u8 family;
 	__u8 source;	    /* this host's address on the route to the target, as an index in the map "sources"; 0: not known */
 	__u32 interface;    /* the interface of a link-local IPv6 target (its zone ID); 0 for other targets */
@@ -92,7 +93,8 @@ struct target_counters {
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
 	__u64 connections;	  /* the total number of flows that were ever established */
-	__s64 active;		  /* the current number of established and closing flows; load.active counts only open connections */
+	/* The current number of established and closing flows. (In struct load, "active" counts only open ones.) */
+	__s64 active;
 	/*
 	 * The current number of flows that are not established yet. A flow also stays half open after its handshake if
 	 * the flow table has no room for another established flow.

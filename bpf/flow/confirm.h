@@ -44,15 +44,16 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
-	else /* this confirmed flow is over: its target has accepted a new connection from the same client port */
+	else /* an old confirmed flow: it is over, because a new connection uses the same client port */
 		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
 }
 
 struct conflicts {
 	enum confirm_result result;
 	/*
-	 * The number of existing records with this client address and port, except half-open ones. The records are
-	 * matched by hash only. The count is used to enforce the limit UDP_FLOWS_OF_PORT.
+	 * The number of records that have the same client address and port as the flow being confirmed. Only the hashes
+	 * are compared. Records that can be evicted, such as half-open ones, are not counted. The count is used to
+	 * enforce the limit UDP_FLOWS_OF_PORT.
 	 */
 	__u32 unevictable;
 	/* For CONFIRM_AFTER_CLEANUP, the record to remove: "obsolete" is its id, "obsolete_word" its first 8 bytes. */

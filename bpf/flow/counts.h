@@ -32,8 +32,8 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 
 /*
  * Updates the connection counts of a flow's target, both per proxy and in total. The counters are per CPU, but the
- * additions must still be atomic. The reason is that this function also runs in BPF programs that user space invokes,
- * and a packet can interrupt those on the same CPU.
+ * additions must still be atomic. User space can invoke this function through a BPF program, and a packet on the same
+ * CPU can interrupt that program.
  */
 __noinline int count_connections(const struct flow *flow, __u64 opened, __s64 active, __s64 open, __s64 ports)
 {

@@ -7,9 +7,10 @@
  * then have the same addresses and ports in both connections. To tell the replies apart, the TC program records each
  * direct connection when it sees a packet from the client. The records prevent two mistakes:
  *
- * 1. Resetting a direct connection. If a target still has a connection from the client's port, it answers a new SYN
- *    with a bare ACK. Normally that connection is in TIME-WAIT, so Weir forwards the ACK, and the client's RST then
- *    removes the connection (RFC 9293 section 3.5.1). But a direct connection may still be in use. In that case, Weir
+ * 1. Resetting a direct connection. Suppose that Weir forwards a SYN, and the target still has an old connection from
+ *    the same client port. The target answers with a bare ACK. Normally the old connection is in TIME-WAIT, and Weir
+ *    forwards the ACK. The client answers with an RST, which removes the old connection (RFC 9293 section 3.5.1). But
+ *    if the old connection is a direct one, it may still be in use, and the RST would break it. In that case, Weir
  *    sends the client's next SYN to another target instead.
  * 2. Translating a direct connection. Its SYN-ACK may match a flow that is left over from a connection to the VIP. Weir
  *    must forward this SYN-ACK unchanged.
@@ -102,7 +103,7 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
  */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
 {
-	struct bpf_sock_tuple *tuple = (void *)copy; /* the IPv6 part of bpf_sock_tuple matches struct flow_key */
+	struct bpf_sock_tuple *tuple = (void *)copy; /* struct flow_key begins with the same layout as tuple->ipv6 */
 	__u32 size = sizeof(tuple->ipv6), state;
 	struct bpf_sock *socket;
 
@@ -162,9 +163,9 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Like is_direct_reply(), but used when an operator has deleted the matching flow. The target may still be sending data
- * on the deleted flow. So, unlike is_direct_reply(), this function does not take data as a sign that the packet
- * bypasses the VIP.
+ * Like is_direct_reply(), but used when an operator has deleted the matching flow. is_direct_reply() assumes that a
+ * packet with data belongs to a direct connection. This function does not, because the target may still be sending data
+ * on the deleted flow.
  */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {

@@ -19,7 +19,11 @@
  * was used, the higher the stamp.
  */
 #define LRU_MAX 0x7ffe
-#define LRU_GUEST 0x8000 /* added to the stamp of a flow that is half open only because the table was full */
+/*
+ * This bit is set in the stamp of a guest flow, so that other half-open flows are evicted first. A guest flow is a real
+ * connection that stays half open because the flow table was full.
+ */
+#define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
 
 /* Marks the record at position "way" as the most recently used. The caller must hold the bucket's lock. */

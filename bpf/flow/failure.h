@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts failed connections, and reports a limited number of them per second to user space. Each kind of failure has
- * its own limit. Beyond the limit, a failure costs only two map lookups, so floods stay cheap.
+ * Counts failed connections, and reports them to user space. The counters are in a pinned map, so they survive a
+ * restart of the process.
  *
- * A connection counts as failed when it is refused, or when its half-open record expires.
+ * Each kind of failure has its own limit on reports per second. Beyond the limit, a failure costs only two map lookups,
+ * so floods stay cheap.
  *
- * A handshake is not counted if its record is evicted before it expires, or if the client reuses the port. The counters
- * are in a pinned map, so they survive a restart of the process.
+ * A connection counts as failed when it is refused, or when its half-open record expires. An unfinished handshake is
+ * not counted if its record is evicted first, or if the client reuses the port first.
  */
 #ifndef WEIR_FLOW_FAILURE_H
 #define WEIR_FLOW_FAILURE_H

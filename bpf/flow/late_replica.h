@@ -4,9 +4,9 @@
  * connection's packets can reach this node before the peer has replicated the flow. This node silently drops such
  * packets during that second. The client retransmits them, and by then the replica has normally arrived.
  *
- * A node that has never had a peer sends the RST at once. This matters when the node takes the VIP over from another
- * product, whose connections are all unknown. After a wait, the RST could only be sent in reply to a retransmission.
- * Clients retransmit at growing intervals, so waiting one second would delay their RST by more than three seconds.
+ * A node that has never had a peer sends the RST at once. This matters when Weir replaces another load balancer,
+ * because Weir knows none of the existing connections. Weir sends an RST only in reply to a packet, and clients
+ * retransmit at growing intervals. So a wait of one second would delay the RST by more than three seconds.
  *
  * If the replica never arrives, only the end that sends a packet gets an RST. So a client that is just waiting for the
  * target's data is not reset, and hangs until its own timeout.

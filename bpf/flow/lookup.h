@@ -71,8 +71,8 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Whether the record with this id matches the lookup key in "entry", is in one of these states, and has not timed out.
- * This function is global, so that the verifier checks it only once.
+ * Whether the record with this id matches the lookup key in "entry" and has not timed out. The record's state must also
+ * be in the bit mask "states". This function is global, so that the verifier checks it only once.
  */
 __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum direction direction, __u32 states)
 {
@@ -127,8 +127,8 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 }
 
 /*
- * Finds a flow that matches the lookup key in "entry" and is in one of these states. Returns its id, or NO_FLOW.
- * DIRECTION_FORWARD matches by client and VIP, and DIRECTION_REPLY matches by client and target.
+ * Finds a flow that matches the lookup key in "entry". The flow's state must be in the bit mask "states". Returns the
+ * flow's id, or NO_FLOW. DIRECTION_FORWARD matches by client and VIP, and DIRECTION_REPLY matches by client and target.
  */
 static __always_inline int flow_find(struct flow_entry *entry, enum direction direction, __u32 states)
 {

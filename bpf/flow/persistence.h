@@ -68,12 +68,13 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * In two cases, keep the stored entry and only extend its lifetime.
+		 * In three cases, keep the stored entry and only extend its lifetime.
 		 *
-		 * 1. The entry already names this flow's server. If only the server's port differs, this case applies
-		 *    unless the flow is newer than the entry.
+		 * 1. The entry already has the address and port of this flow's server.
 		 *
-		 * 2. An operator cleared the entry after this flow began. (A cleared entry has family 0.) The cleared
+		 * 2. The entry has the same address but another port, and this flow is not newer than the entry.
+		 *
+		 * 3. An operator cleared the entry after this flow began. (A cleared entry has family 0.) The cleared
 		 *    entry must last as long as the flow. Otherwise the next scan would bind the client to the old
 		 *    server again.
 		 */

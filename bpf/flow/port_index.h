@@ -232,7 +232,7 @@ enum slot_use {
 	SLOT_TAKEN,
 };
 
-/* Returns whether a slot is vacant, taken or in TIME-WAIT. Not inlined, so that the verifier checks it only once. */
+/* Returns a slot's state: vacant, taken or in TIME-WAIT. Not inlined, so that the verifier checks it only once. */
 __noinline enum slot_use slot_use(__u64 word)
 {
 	const struct settings *settings = settings_find();
@@ -244,8 +244,8 @@ __noinline enum slot_use slot_use(__u64 word)
 }
 
 /*
- * Finds a vacant slot in the set, starting at position "home". A vacant slot may still record that its last port is in
- * TIME-WAIT on the target. Reusing the slot would erase this information, so such slots are the last choice.
+ * Finds a vacant slot in the set, starting at position "home". Some vacant slots still record that a port is in
+ * TIME-WAIT on the target. Reusing such a slot erases that record, so it is chosen only if no other slot is vacant.
  */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {

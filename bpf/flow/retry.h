@@ -34,7 +34,10 @@ static __always_inline __u32 retries_of(const struct flow *flow)
 		       0;
 }
 
-/* Computes flow.retries for the next attempt: one retry fewer, and the current target marked as tried. */
+/*
+ * Returns the value of flow.retries for the next attempt. It decrements the number of retries left, and records the
+ * current target as tried.
+ */
 static __always_inline __u32 retries_after(const struct flow *flow)
 {
 	__u32 retries = retries_of(flow);
@@ -63,9 +66,9 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * With session persistence, the timeout is 1.5 s instead of 0.5 s. The retry then has to wait for the client's
-	 * third SYN, which can arrive up to 3 s after the first. The half-open flow must still exist at that time. So
-	 * use the longer timeout only if syn_timeout is over 3 s.
+	 * With session persistence, the first target gets 1.5 s to answer instead of 0.5 s. The retry is then triggered
+	 * by the client's third SYN, up to 3 s after the first SYN. The half-open flow must still exist then. So allow
+	 * the extra second only if half-open flows are kept for more than 3 s (syn_timeout).
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);

@@ -11,8 +11,8 @@
 #include "select/listener.h"
 
 /*
- * Whether the flow's listener keeps the destination port: for example, VIP:8001 goes to port 8001 of the target.
- * Listeners with several ports work this way. A target that is configured with a port still uses that port.
+ * Whether the flow's listener has several ports. Such a listener keeps a packet's destination port if the target has no
+ * port of its own. For example, a packet to VIP:8001 then goes to port 8001 of the target.
  */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {

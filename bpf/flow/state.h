@@ -6,7 +6,9 @@
  *
  * A flow that a packet opens is "half open" at first, and can be evicted. It becomes "confirmed" once the connection
  * looks real, for example when the TCP handshake completes; mode/mode_lifecycle.h has the exact conditions. The
- * confirmed states are ESTABLISHED, CLOSING and SILENT. These states have less obvious names:
+ * confirmed states are ESTABLISHED, CLOSING and SILENT.
+ *
+ * Five state names need an explanation:
  *
  * - PICKED_UP: half open. Weir first saw the TCP connection mid-stream, without its SYN.
  * - GUEST: half open. The flow would be confirmed, but the table is full.

@@ -61,9 +61,10 @@ static __always_inline void hook_update_checksum(hook_context *context, __u32 de
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel);
 
 /*
- * Makes room for translating between IPv4 and IPv6. Replaces the IP header, including options or extension headers,
- * with space for the other version's header plus extension_bytes. The caller must fill that space, and in an XDP
- * program also write the Ethernet addresses. Returns false if the packet must be dropped.
+ * Makes room for translating between IPv4 and IPv6. Removes the IP header, including options or extension headers. In
+ * its place, inserts space for a header of the other IP version, followed by "extension_bytes" more bytes. The caller
+ * must fill that space. In an XDP program, the caller must also write the Ethernet addresses. Returns false if the
+ * packet must be dropped.
  */
 static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
 						   __u32 extension_bytes);

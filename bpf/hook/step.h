@@ -21,9 +21,10 @@ enum step {
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
 	/*
-	 * The flow uses the PROXY protocol, and the target may have closed its socket. With SYN cookies, the client's
-	 * packet could then open a new connection at the target, without a PROXY header. So Weir sends an empty SYN-ACK
-	 * instead of the packet, to test whether the socket still exists; see mode/proxy_guard.h.
+	 * Tests whether the target still has a socket for a flow that uses the PROXY protocol. Weir sends the target an
+	 * empty SYN-ACK instead of the client's packet. Forwarding the packet would be unsafe: if the socket is closed,
+	 * a SYN cookie could let the packet open a new connection that lacks Weir's PROXY header. See
+	 * mode/proxy_guard.h.
 	 */
 	STEP_GUARD_PROBE,
 	STEP_CONFIRM,
@@ -36,7 +37,7 @@ enum step {
 	STEP_HAND_OVER, /* the packet is passed on to weir_hello, the SYN proxy for SNI routing */
 	STEP_RETRY, /* the target has refused the SYN of the flow in scratch->entry, so try another target */
 	STEP_ICMP, /* the packet is neither TCP nor UDP, and may be an ICMP error about a flow */
-	STEP_FRAGMENT, /* the packet exceeds the MTU in scratch->rewrite, and may be fragmented */
+	STEP_FRAGMENT, /* the packet must be fragmented, because it exceeds the MTU (see scratch->rewrite) */
 	STEP_HOLD_FRAGMENT, /* the packet is an IP fragment that must wait for its datagram's first fragment */
 	STEP_HOLD_SEGMENT, /* the TCP segment must wait, so that the PROXY header reaches the target first */
 };

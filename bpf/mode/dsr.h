@@ -47,10 +47,11 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 		};
 	/*
 	 * One client port may reach the same target through two VIPs. Weir normally treats those two flows as a
-	 * conflict, because a reply would match both. With DSR that is harmless, because replies bypass this host.
+	 * conflict, because a reply would match both. With DSR, both flows can be allowed, because replies bypass this
+	 * host.
 	 *
-	 * To avoid the conflict, make sure that no reply matches this flow. Mark the flow as using source NAT from the
-	 * VIP, and leave source_port at 0. No real reply goes to port 0.
+	 * So keep the conflict check from matching this flow: mark the flow as using source NAT from the VIP, and leave
+	 * source_port at 0. No real reply goes to port 0.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

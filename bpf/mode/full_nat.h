@@ -49,7 +49,7 @@ __noinline bool is_on_this_host(struct target *target)
 			  is_own_address(target->family, target->address));
 }
 
-/* Whether a listener with these flags translates the source of a client's packets to a target. */
+/* Whether a connection from this client to this target needs source NAT. "flags" are the listener's flags. */
 static __always_inline bool translates_source(__u32 flags, const struct target *target, __u8 family,
 					      const __be32 *client)
 {
@@ -151,9 +151,9 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * Store the reply's destination address as the VIP. That is correct if the flow uses its VIP as the NAT source
-	 * address, because replies are then addressed to the VIP. For any other flow, the check below does not use the
-	 * VIP.
+	 * If the flow uses its VIP as the NAT source address, replies are addressed to the VIP. So copy the VIP from
+	 * the reply's destination. For any other flow, the copied address is not the VIP, but the check below ignores
+	 * it.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;

@@ -11,8 +11,8 @@
 #include "mode/splice.h"
 
 /*
- * Builds the lookup key for a packet that contains the client's real address. Do not use this for a target's reply in
- * full NAT mode, which is the only packet without that address.
+ * Builds the lookup key for a packet that contains the client's real address. Every packet contains that address,
+ * except a target's reply in full NAT mode. Do not use this function for such a reply.
  */
 static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
 					   enum direction direction, const struct settings *settings)

@@ -109,7 +109,10 @@ static __always_inline bool nat_request_confirms(hook_context *context, const st
 	       (state == FLOW_SYN_RECEIVED && acknowledges_syn_ack(context, packet, &entry->flow));
 }
 
-/* Whether a target's packet would change its half-open flow. Only such packets need the reverse path check. */
+/*
+ * Whether a reply from the target would change the state of a half-open flow. If so, the caller must first verify that
+ * the reply really comes from the target (the reverse path check).
+ */
 static __always_inline bool nat_reply_matters(const struct packet *packet, const struct flow *flow,
 					      const struct settings *settings)
 {
@@ -141,7 +144,9 @@ static __always_inline void note_syn_ack(hook_context *context, const struct pac
 
 /*
  * Updates a half-open flow for a target's reply. Returns whether the flow can now be confirmed (become established).
- * A TCP flow that this node adopted mid-stream is confirmed by any reply except a SYN-ACK or an RST.
+ *
+ * This node may have adopted a TCP connection without seeing its handshake. Any reply except a SYN-ACK or an RST
+ * confirms such a flow.
  */
 static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry, const struct settings *settings)

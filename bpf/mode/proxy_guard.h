@@ -16,8 +16,8 @@
  * The defense: Weir blocks a client's packets, except RSTs, whenever the target's socket may be gone. That is the case:
  *
  * - After an RST. If the target still sends packets a second or more after the RST, Weir stops blocking.
- * - After both ends have sent a FIN, with the client first. The target then closes its socket without TIME-WAIT. Weir
- *   blocks only packets with data.
+ * - After the client has sent a FIN and the target has followed with its own FIN. The target then closes its socket
+ *   without TIME-WAIT. Weir blocks only packets with data.
  * - About a minute after the target's FIN, when the target's FIN-WAIT-2 state times out. Weir blocks packets until the
  *   cookie expires, but lets FINs without data pass.
  * - For a moment after this node takes a flow over from a peer. The peer may not have reported that the flow closed.
@@ -26,7 +26,7 @@
  * target still has the socket, it answers with an ACK, and the connection continues. Otherwise it answers with an RST,
  * which tells the client that the connection is closed. (The keepalive probes in flow/probe.h are unrelated.)
  *
- * The defense can fail in these cases, unless SYN cookies are turned off on the target:
+ * If the target uses SYN cookies, the attack may still succeed in these cases:
  *
  * - The target aborts the connection while a forwarded packet is still on its way.
  * - The last IP fragment of a forwarded packet is delayed.
@@ -51,8 +51,8 @@
 /*
  * After the handshake, a flow with a PROXY header uses the field flow.answered for two values:
  *
- * - GUARD_FIN_AGE says when the target sent its FIN, as the flow's age in seconds at that moment. The stored value is
- *   the age plus 1, so that 0 can mean "unknown".
+ * - GUARD_FIN_AGE holds the seconds from the start of the flow to the target's FIN, plus 1. The value 0 means
+ *   "unknown".
  * - GUARD_FIN_TRUSTED is set if the data path expects to notice when the target acknowledges the client's FIN.
  */
 #define GUARD_FIN_AGE 0x7f
@@ -106,8 +106,8 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Updates GUARD_FIN_TRUSTED when the client sends a FIN. The flag is set if the data path will be able to recognize the
- * target's ACK of this FIN. To recognize that ACK, the data path normally has to know the FIN's sequence number.
+ * Handles a FIN from the client. Sets the flag GUARD_FIN_TRUSTED if the data path will be able to tell when the target
+ * acknowledges this FIN. That is normally possible only if the FIN's sequence number is known.
  *
  * Call this function before the FIN is applied to the flow.
  */
@@ -162,9 +162,9 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Any nonzero value in flow.answered marks the probe as sent. But the field has a second use: may_be_closed()
-	 * reads the time of the target's FIN from it (GUARD_FIN_AGE). That time is unknown here, so store the safest
-	 * guess. The value 1 means the earliest possible time.
+	 * Record that the probe was sent, by making flow.answered nonzero. may_be_closed() also reads this field, as
+	 * the time of the target's FIN (GUARD_FIN_AGE). That time is unknown here, and it is safest to assume the
+	 * earliest possible time. So store 1.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

@@ -79,11 +79,11 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port that the target may still hold in TIME-WAIT. The target accepts the new SYN
- * only if "sequence", the SYN's sequence number, is above the closed connection's last sequence number.
+ * Returns the cost of reusing a source port that the target may still hold in TIME-WAIT. "sequence" is the new SYN's
+ * sequence number. The target accepts the SYN only if that number is above the old connection's last sequence number.
  *
- * "slot" stores only the top 5 bits of the old sequence number. That 5-bit value may be too low, if the connection sent
- * more data after the value was stored. So the top 5 bits of "sequence" must exceed the value by at least 2.
+ * "slot" stores only the top 5 bits of the old number, so only those bits are compared. The old connection may have
+ * sent more data after they were stored. For safety, the SYN's top 5 bits must therefore be higher by at least 2.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -121,12 +121,12 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether to avoid a source NAT port because a listener has the same port number. The target's replies to that port
- * could be mistaken for client packets. Call this only for a port that some listener uses.
+ * Whether to avoid the flow's source NAT port. Call this only if some listener uses the same port number. The target's
+ * replies to that port could then be mistaken for client packets.
  *
- * Such a port is normally avoided, whatever the listener's VIP is. For listeners with a port range, that rule could
- * exclude most source ports. So if the port may belong to a range, it is avoided only if the listener's VIP is also the
- * flow's source NAT address.
+ * - If the port may lie in a listener's port range, it is avoided only if the flow's source NAT address is that
+ *   listener's VIP. Avoiding whole ranges could exclude most source ports.
+ * - Any other listener port is always avoided, whatever the listener's VIP is.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -236,9 +236,9 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 /*
  * Frees a source port by ending the flow that holds it. "most" is the highest acceptable cost (enum port_cost).
  *
- * "id" is the flow that needs the port, or NO_FLOW for a new connection. A flow with an id comes from a peer or from
- * before an upgrade, so it cannot switch to another port. Such a flow may therefore evict a holder that is not
- * established, whatever the cost.
+ * "id" identifies the flow that needs the port. It is NO_FLOW for a new connection. Any other id belongs to a flow that
+ * was imported from a peer or from before an upgrade. An imported flow cannot switch to another port. So it may ignore
+ * "most", unless the flow that holds the port is established.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -255,9 +255,9 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's source NAT address equals its VIP. flow.source can encode this address in two ways: as SOURCE_VIP,
- * or as an index in the map "sources". Lookups compare the encoded value, so all code must use the same encoding. If
- * the result is true, the caller must therefore store SOURCE_VIP, as peer nodes do.
+ * Whether the flow's source NAT address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peer
+ * nodes do. An index into the map "sources" could denote the same address. But lookups compare flow.source itself, so
+ * the two encodings would not match each other.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -279,9 +279,9 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Combines the current jiffy and the flow's target into one number. port_choose() stores this number when it detects a
- * SYN flood. Any further SYN to the same target in the same jiffy yields the same number. If the client of that SYN is
- * unverified, port_choose() skips the port search and returns NEEDS_PROOF at once.
+ * Returns a number that identifies the flow's target and the current jiffy. port_choose() stores this number when it
+ * detects a SYN flood on the target. For the rest of that jiffy, port_choose() then skips the port search for
+ * unverified clients of the target, and returns NEEDS_PROOF at once.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

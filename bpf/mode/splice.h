@@ -22,7 +22,7 @@
 
 #define SPLICE_SCALE 8 /* the window scale offered to clients: windows of up to 16 MB, in steps of 256 bytes */
 #define SCALES_SAME (SPLICE_SCALE + 1)
-#define NO_SCALE 15 /* stands for a SYN without the window scale option */
+#define NO_SCALE 15 /* a special scale value: the SYN had no window scale option */
 #define SACK_EDGES 8
 
 static __always_inline bool is_spliced(const struct flow *flow)
@@ -59,7 +59,8 @@ static __always_inline bool is_binding(const struct flow *flow)
 
 /*
  * Whether balance() must ignore a packet because it belongs to a handshake of Weir's SYN proxy. The SYN proxy (the
- * program weir_hello) performs separate handshakes with the client and the target, and only it may handle them.
+ * program weir_hello) performs one handshake with the client and another with the target. No other program may handle
+ * the packets of these handshakes.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)

@@ -29,8 +29,9 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether this flow was already copied to the new table, and has ended there. To rule out another connection with the
- * same addresses and ports, the ages of the two flows must match within 1/16 s.
+ * Whether this flow was already copied to the new table, and has ended there. An ended flow in the new table could also
+ * be another connection with the same addresses and ports. So it counts as the copy only if its age is within 1/16 s of
+ * this flow's age.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -44,9 +45,10 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 }
 
 /*
- * Whether an upgrade can skip copying this flow. The result depends on what the new table has for the same client port:
- * - The same connection, or a newer connection: returns true.
- * - An older connection: ends that connection, and returns false.
+ * Whether an upgrade can skip copying this flow. The new table may already have a flow with the same addresses and
+ * ports:
+ * - If that flow is the same connection or a newer one, this function returns true.
+ * - If that flow is an older connection, this function ends it and returns false.
  */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {

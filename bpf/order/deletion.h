@@ -17,8 +17,8 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 }
 
 /*
- * Marks the replica of a peer's flow as deleted. Returns false if the table is full, or if the target or the replica no
- * longer exists.
+ * Marks the replica of a peer's flow as deleted. The deleted flow then counts toward this node's flow limit. Returns
+ * false if that limit has been reached. Also returns false if the replica or its target no longer exists.
  */
 static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
 {
@@ -46,10 +46,10 @@ static __always_inline bool is_idle_only_on_peer(const struct flow_order *order,
 }
 
 /*
- * Marks a TCP connection as deleted here after a peer has deleted it.
+ * A peer has deleted a TCP connection. Marks the connection as deleted on this node too.
  *
- * The peer sends keepalive probes to the client and the target, so that their replies can be answered with RSTs. If
- * this node holds the VIP, the replies arrive here, and this node must send the RSTs.
+ * To reset the connection, the peer sends keepalive probes to the client and the target. Each reply must then be
+ * answered with an RST. If this node holds the VIP, the replies arrive here, so this node must send the RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

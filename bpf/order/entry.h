@@ -74,9 +74,9 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 
 /*
  * Whether the FINs and RSTs in a peer's report apply to this node's flow. The report could be about an earlier
- * connection from the same client port. To detect that, this function compares the two ages. It rejects the report if
- * the reported connection is older than the flow by more than a margin. The margin allows for replication delays, and
- * is normally 0.5 s.
+ * connection from the same client port. To detect that, this function compares the age of the reported connection with
+ * the age of the flow. It rejects the report if the reported connection is older by more than a margin. The margin
+ * allows for replication delays, and is normally 0.5 s.
  *
  * Two kinds of flow get a larger margin, MAX_REPORT_DELAY_SECONDS. Keepalive probes may fail to detect that such a flow
  * has closed, so rejecting a valid report could leave it open. Accepting a wrong report is the smaller risk.

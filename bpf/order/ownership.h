@@ -43,8 +43,9 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
  *
  * This node must then keep its flow until it has told the peer about the close.
  *
- * In the other modes, the peer normally notices the close by itself, by sending a keepalive probe to the target. This
- * can fail in full NAT; see is_peer_current() and is_closing_here().
+ * NAT and full NAT normally need no such check. There, the peer sends a keepalive probe to the target, and so finds out
+ * that the connection is closed. In full NAT the probe is not always reliable; is_peer_current() and is_closing_here()
+ * handle that case.
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -80,8 +81,10 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
  * 1. If the local flow is closing, the peer wins, and the local flow is left to expire. But in full NAT, this node wins
  *    until the peer has learned of the close; see is_closing_here().
  * 2. If the two flows are different connections, the node with the newer connection wins.
- * 3. In direct server return, this node wins if only it has seen the client close; see peer_missed_close().
- * 4. This node wins if it saw a packet in the last two seconds. Timestamps are too coarse to compare such packets.
+ * 3. In direct server return, this node wins if it has seen the client close and the peer has not; see
+ *    peer_missed_close().
+ * 4. This node wins if it saw a packet in the last two seconds. Within that time, the timestamps are too coarse to tell
+ *    which node saw the latest packet.
  * 5. The node that saw the latest packet wins.
  *
  * If give_up is true and the peer wins by rule 2 or 5, this function also ends the local flow. User space gets no close
@@ -221,11 +224,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a peer's flow as soon as its replica arrives, if this node has already picked the connection up
- * mid-stream. A node picks a connection up when the packets reach it before the replica does.
+ * Handles a replica that arrives late. If a connection's packets reach this node before the replica does, the node
+ * picks the connection up mid-stream (state PICKED_UP). In that case, this function takes over the peer's flow at once.
  *
- * Normally the connection's next packet triggers the takeover. But if the connection has already closed, no packet will
- * come, and the peer would count the connection as open until it times out.
+ * Normally the connection's next packet would trigger the takeover. But if the connection has already closed, no packet
+ * will come, and the peer would count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

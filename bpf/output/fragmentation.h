@@ -18,7 +18,7 @@
 #define FRAGMENT_UNIT 8 /* the unit of the fragment offset, in bytes */
 #define IPV4_HEADER_MAX 60
 #define ADJUST_ROOM_MAX 0xfff /* the most bytes that bpf_skb_adjust_room() adds in one call */
-#define SPLIT_MARK 0x66726167 /* replaces SENT_MARK_0 in a packet that is being split */
+#define SPLIT_MARK 0x66726167 /* the value of skb->cb[0] while a packet is being split into fragments */
 
 /* The indices in skb->cb that track a packet's fragmentation. cb[0] and cb[1] mark the packet as being fragmented. */
 enum splitting {

@@ -38,9 +38,9 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Detects a packet that hides its IP header behind more priority tags (VLAN 0, IEEE 802.1p) than parse() reads. The
- * kernel strips any number of priority tags and accepts the packet. An attacker could thus use them to get a loopback
- * address past this program. No host sends such a packet by accident.
+ * Detects a packet with more priority tags (VLAN 0, IEEE 802.1p) than parse() reads. This program cannot see the IP
+ * header of such a packet, but the kernel strips all the tags and accepts it. An attacker could thus bypass the check
+ * for loopback addresses. No host sends such a packet by accident.
  */
 __noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {
@@ -95,7 +95,10 @@ static __always_inline void guard_note_outbound(hook_context *context, struct pa
 		bpf_map_update_elem(&invitations, &answer, &now, BPF_ANY);
 }
 
-/* Whether a packet matches an open firewall pinhole. A pinhole stays open as long as a NAT mapping would (RFC 4787). */
+/*
+ * Whether a packet matches an open firewall pinhole. A pinhole stays open for two minutes, like a UDP mapping in a NAT
+ * (RFC 4787).
+ */
 static __always_inline bool is_solicited(const struct packet *packet, const struct settings *settings)
 {
 	struct flow_key key = packet->key;

@@ -138,8 +138,8 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
  * Whether the rewrite changes a packet's source to an address of this host.
  *
  * The own_addresses map is checked first. It may lack an address, because it is not updated while the daemon is
- * stopped. So any other address is checked with a route lookup. That lookup cannot tell a local address from an address
- * without a route, so both count as local.
+ * stopped. So an address that is not in the map is checked with a route lookup. That lookup cannot tell a local address
+ * from an address without a route, so both count as local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -178,10 +178,10 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		return;
 	}
 	result = fib_lookup(context, &fib);
+	/* A negative result means that the call itself failed. Neither branch runs, so the hop stays HOP_UNRESOLVED. */
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
 		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
-	else if (result >=
-		 0) /* a negative result means that the call itself failed; the hop then stays HOP_UNRESOLVED */
+	else if (result >= 0)
 		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, family));
 }
 
@@ -328,7 +328,7 @@ static __always_inline void client_hop_store(struct flow *flow, __u64 word, cons
 	__u64 hash = hop_hash(hop, settings);
 	union hop_words *cached = client_hop_slot(hash);
 
-	/* Write only if the hop differs, because a write invalidates the cache line on other CPUs. */
+	/* Skip the write if this hop is already cached. A write would invalidate the cache line on other CPUs. */
 	if (cached && hop_hash(cached, settings) != hash)
 		*cached = *hop;
 	flow->client_hop = hash ^ client_of(word);

@@ -18,10 +18,11 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Decides whether a packet can be redirected to a link-local target, and returns a reason code. Packets that only the
- * kernel's stack could handle, such as oversized ones, get REASON_LINK_UNREACHABLE and are dropped. Passing them to the
- * stack would not help: it would look for the link-local address on the incoming interface, not on the target's
- * interface.
+ * Decides whether a packet can be redirected to a link-local target, and returns a reason code.
+ *
+ * A packet that cannot be redirected, such as an oversized one, is normally passed to the kernel's stack. That does not
+ * work for a link-local target, because the stack would look for the target on the incoming interface. So such a packet
+ * gets REASON_LINK_UNREACHABLE and is dropped.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {

@@ -224,12 +224,12 @@ struct answer_tag {
 };
 
 /*
- * Removes one VLAN tag from the frame's data, if there is one. This is needed because the BPF helpers that resize a
- * packet require the IP header to follow the Ethernet header directly.
+ * Reduces the number of VLAN tags in the frame's data by one, if the data has any. The BPF helpers that resize a packet
+ * work only if the IP header directly follows the Ethernet header.
  *
- * At TC, the outermost tag is in the socket buffer's metadata, and only inner tags are in the frame's data.
- * bpf_skb_vlan_pop() discards the outermost tag, and moves the next tag from the data to the metadata. The discarded
- * tag is saved in *popped, so that the caller can restore it.
+ * At TC, a frame with two tags has its outer tag in the socket buffer's metadata, and its inner tag in the data.
+ * bpf_skb_vlan_pop() discards the outer tag, and moves the inner tag into the metadata. This function saves the
+ * discarded tag in *popped, so that the caller can restore it.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -325,8 +325,8 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
  * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. An IPv6 client gets the
  * minimum IPv6 MTU (1280) instead in two cases:
  *
- * - The client is on this host. Linux then ignores the error unless the reported MTU is below the MTU of the interface
- *   that has the VIP, and keeps sending packets of up to 64 kB. Reporting the minimum is the safest way to be below it.
+ * - The client is on this host. Linux then accepts the error only if the reported MTU is smaller than the MTU of the
+ *   VIP's interface. Otherwise the client keeps sending packets of up to 64 kB. So the smallest MTU is the safest.
  * - The next hop's MTU is below the IPv6 minimum. This is possible if the packets are translated to IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)

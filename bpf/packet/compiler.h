@@ -80,9 +80,9 @@ static __always_inline __u32 branchless_min(__u32 one, __u32 other)
 }
 
 /*
- * The minimum of a number and a constant. It is written in assembly so that the register that is compared is also the
- * result. In C, the compiler might compare a copy of the register. The verifier of some kernels would then not learn
- * that the result is bounded.
+ * Returns the minimum of a number and a constant. It is written in assembly, so that the comparison and the result use
+ * the same register. A C compiler might use two registers. On some kernels, the verifier would then not know that the
+ * result is bounded.
  */
 #define at_most(number, most)                                                             \
 	({                                                                                \

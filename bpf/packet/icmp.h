@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Parses and rewrites ICMP errors with the packets that they quote. */
+/* Parses and rewrites ICMP errors, including the packet that each error quotes. */
 #ifndef WEIR_PACKET_ICMP_H
 #define WEIR_PACKET_ICMP_H
 
@@ -103,7 +103,10 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 		return REASON_TRUNCATED;
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
-	/* A real ICMP error is addressed to the source of the quoted packet. Ignore any other error as forged. */
+	/*
+	 * A real ICMP error is addressed to the source of the quoted packet. Ignore any other error as forged.
+	 * quote->key is reversed, so its field "destination" holds the quoted packet's source.
+	 */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
 

@@ -8,7 +8,8 @@
 
 #include "packet/packet.h"
 
-#define PROXY_OFFSETS 256 /* an upper bound on offsets, for the verifier; the IP, TCP and PROXY headers fit */
+/* The BPF verifier needs an upper bound on buffer offsets. 256 bytes are enough for the IP, TCP and PROXY headers. */
+#define PROXY_OFFSETS 256
 
 /* Appends bytes. The length must be a compile-time constant. */
 static __always_inline __u32 append(struct answer *answer, __u32 at, const void *bytes, __u32 length)
@@ -63,13 +64,14 @@ static __always_inline __u32 elided_groups(const __be16 *groups)
 }
 
 /*
- * Appends one 16-bit group of an IPv6 address as text. The bit mask "elided" marks the groups that "::" replaces.
+ * Appends one 16-bit group of an IPv6 address as text. The bit mask "elided" marks the zero groups that "::" replaces.
  *
- * - A normal group is written as a colon and its digits. The address's first group has no colon.
- * - The first elided group is written as ":", and so is an elided group at the end of the address.
+ * - A normal group is written as a colon and its digits. Group 0 has no colon.
+ * - The first elided group is written as one colon. The next normal group supplies the second colon of "::".
+ * - If the last group is elided, no normal group follows, so the last group is also written as one colon.
  * - Other elided groups are omitted.
  *
- * So 1:0:0:0:0:0:0:2 is written as "1", ":" and ":2".
+ * For example, 1:0:0:0:0:0:0:2 becomes "1::2". Group 0 writes "1", group 1 writes ":", and group 7 writes ":2".
  */
 static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32 index, __u32 group, __u32 elided)
 {

@@ -21,7 +21,7 @@ static __always_inline void end_rewrite_set(struct end_rewrite *end, int words, 
 	end->port_delta = (__u16)~old_port + port;
 }
 
-/* Copies the source or destination address that a packet will have after the rewrite into *result. */
+/* Sets *result to the packet's source or destination address, as it will be after the rewrite. */
 static __always_inline void end_address(__be32 *result, const struct end_rewrite *end, const __be32 *old_address)
 {
 	if (end->changes)
@@ -90,7 +90,7 @@ static __always_inline void macs_write(struct ethhdr *ethernet, const struct hop
 	__builtin_memcpy((__u32 *)ethernet, (const __u32 *)hop->destination_mac, 2 * ETH_ALEN);
 }
 
-/* The next three functions find a header in the packet and rewrite it. They return false if it is out of bounds. */
+/* The next three functions each rewrite one header. They return false if that header is out of bounds. */
 
 static __always_inline bool rewrite_network(hook_context *context, __u8 family, __u32 offset,
 					    const struct end_rewrite *source, const struct end_rewrite *destination,
@@ -132,8 +132,8 @@ static __always_inline bool rewrite_macs(hook_context *context, const struct hop
 /*
  * Rewrites addresses, ports and checksums. If hop is not NULL, also writes the MACs and decrements the TTL, as a router
  * does. If the caller has changed the transport header, for example its sequence numbers, mode_delta must be the
- * checksum delta of those changes. Returns false on failure; the caller must then drop the packet. A packet that was
- * parsed successfully does not fail.
+ * checksum delta of those changes. Returns false on failure; the caller must then drop the packet. The rewrite does not
+ * fail if the packet was parsed successfully.
  */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
 					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)

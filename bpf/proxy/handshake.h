@@ -73,8 +73,12 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 
 /*
  * Replaces a client's packet with the PROXY header. If the packet's data fits behind the header, both are sent
- * together. Otherwise the header is sent alone, at most HEADERS_A_SECOND times per second, and the data is queued so
- * that the client need not retransmit it. has_data is true if the packet has data or a FIN.
+ * together.
+ *
+ * Otherwise the data is queued, so that the client need not retransmit it. The header is then sent alone, at most
+ * HEADERS_A_SECOND times per second.
+ *
+ * has_data is true if the packet has data or a FIN.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -182,9 +186,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * The flow table may still have a flow for an older connection with the same addresses and ports. A
-		 * target sends a SYN-ACK only if it no longer has that connection. So end the older flow, even if the
-		 * acknowledgment number does not match this flow's SYN.
+		 * The flow table may still hold an older connection with the same addresses and ports. This SYN-ACK
+		 * proves that the target no longer has the older connection. So end the older connection's flow. Do so
+		 * even if the SYN-ACK has the wrong acknowledgment number.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))

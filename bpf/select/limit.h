@@ -31,7 +31,8 @@ enum limit_action {
  * cost:     the time to refill one token
  * capacity: the time to refill an empty bucket
  *
- * All times are in jiffies multiplied by the rate, which avoids division and rounding.
+ * All times are in units of 1/rate of a jiffy. Refilling one token then takes exactly HZ units, so no division or
+ * rounding is needed.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {

@@ -50,8 +50,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be a target's reply in full NAT, that is, whether its destination may be one of Weir's NAT
- * source addresses. The filter that cannot_be_vip() reads contains these addresses as well as the VIPs.
+ * Whether a packet may be a target's reply in full NAT. Such a reply is addressed to one of Weir's NAT source
+ * addresses. cannot_be_vip() works for these addresses too, because its filter contains them as well as the VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -115,14 +115,14 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * With :local-clients, skip the map lookup for a packet on the loopback interface (lo). A client on this host
-	 * may use a new VIP before user space has added the VIP to the map. Loopback addresses such as 127.0.0.1 are
-	 * still looked up, because a target may be listening there.
+	 * With :local-clients, a packet on the loopback interface (lo) counts as addressed to this host without a map
+	 * lookup. The reason is that a client on this host may use a new VIP before user space has added the VIP to the
+	 * map. Loopback addresses such as 127.0.0.1 are still looked up, because a target may be listening there.
 	 *
-	 * Skipping the lookup has a side effect, so it is limited to :local-clients. Suppose that a local server uses
-	 * the listener's port, on an address that is routed to lo but not assigned to this host. The listener then
-	 * takes that server's traffic. To avoid this, an operator can list "lo" in :interfaces instead of setting
-	 * :local-clients. That needs :xdp-mode :auto or :tc.
+	 * This shortcut can capture the wrong traffic, so only :local-clients enables it. For example, an address is
+	 * routed to lo but not assigned to this host, and a local server uses that address with the listener's port.
+	 * The listener then takes that server's traffic. To avoid this, an operator can list "lo" in :interfaces
+	 * instead of setting :local-clients. Listing "lo" requires :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

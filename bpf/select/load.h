@@ -48,8 +48,9 @@ static __always_inline bool is_target_full(__u32 target, const struct settings *
 }
 
 /*
- * Counts a pending handshake. The counter is reset every second. If two CPUs reset it at the same time, some counts may
- * be lost, which is harmless.
+ * Counts a pending handshake. There are two counters: one for the current second, and one for the previous second. They
+ * are rotated when a new second begins. If two CPUs rotate them at the same time, some counts may be lost, which is
+ * harmless.
  */
 static __always_inline void load_add_pending(__u32 target, __u32 now)
 {

@@ -113,7 +113,7 @@ static __always_inline struct group group_slice(__u32 group, __u8 family)
 	return (struct group){ .offset = both, .size = both >> 32 };
 }
 
-/* The index of the target in a slot; -1 if there is no such slot. */
+/* Returns the target index that is stored in a Maglev slot, or -1 if there is no such slot. */
 static __always_inline int slot_target(__u32 slot)
 {
 	__u32 index = slot / SLOTS_IN_WORD;

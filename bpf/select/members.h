@@ -22,8 +22,8 @@
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * A linear search of a group stops after this many targets. This is also the most targets that a configuration may list
- * in one group. A group can be larger only if its DNS names resolve to many addresses.
+ * A linear search of a group stops after this many targets. A configuration cannot list more targets than this in one
+ * group. However, one listed DNS name can resolve to many addresses, so a group can still be larger.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -167,7 +167,10 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	if (!packet || !settings)
 		return false;
 	service = listener_find(packet);
-	/* If the listener was removed or has no targets, only a UDP flow keeps its target. */
+	/*
+	 * The listener may have been removed, or may have no targets. A UDP flow then keeps its target, but a TCP flow
+	 * does not.
+	 */
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
 	/*

@@ -7,7 +7,7 @@
  * For example, let the proxies for ports 80 and 443 share a client's entry. If the server fails only on port 80, the
  * entry changes to another server. The client's new connections to port 443 then go to that other server too.
  *
- * A draining target keeps its clients, unless all targets of the group are drained. Then the group serves no client.
+ * A draining target keeps its clients. But if all targets of a group are drained, the group serves no clients at all.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H

@@ -21,7 +21,8 @@
 #include "select/access.h"
 #include "select/persistence.h"
 
-#define LEAST_SAMPLE 64 /* in a larger group, least connections compares only this many targets */
+/* The search for the least loaded target stops after this many targets, unless all of them are full. */
+#define LEAST_SAMPLE 64
 /* Multiplying by 2^64 / phi spreads consecutive numbers evenly (Fibonacci hashing). */
 #define GOLDEN_RATIO 0x9e3779b97f4a7c15ULL
 
@@ -127,9 +128,10 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
  * (*turn) selects the slot instead. Round robin uses the counter directly, and the other algorithms hash it first.
  * Fragments use the IP identification instead of the counter, so that all fragments of a datagram reach one target.
  *
- * Do not replace the counter with a random number. This function runs a second time for a datagram if the fast path
- * cannot reach the selected target, and passes the datagram to the slow path or TC. With a random number, the second
- * run would usually select another target. Targets that need the slow path would then get too little traffic.
+ * Do not replace the counter with a random number. If the fast path cannot reach the selected target, it passes the
+ * datagram to the slow path or TC. This function then runs a second time for the same datagram. With a random number,
+ * the second run would usually select another target. Targets that need the slow path would then get too little
+ * traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)

@@ -22,8 +22,8 @@ __noinline bool is_source_limited(struct scratch *scratch, enum limit_action act
 }
 
 /*
- * Whether the SYN is a late duplicate of one whose handshake this host has already completed. If so, the connection is
- * in the table of pending SNI connections (struct hello). This function only reads that table, so it takes no lock.
+ * Whether this SYN is a late duplicate, that is, this host has already completed its handshake. The function looks for
+ * the connection in the table of pending SNI connections (struct hello). It only reads, so it takes no lock.
  */
 __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 {
@@ -145,8 +145,8 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment probably belongs to a new connection, and has overtaken the first segment. It is dropped, because it could be
-	 * forged: the cookie check is weak for later segments, as it accepts any stream offset up to HELLO_ROOM.
+	 * Probably a later segment of a new connection, which arrived before the first segment. It is dropped, because
+	 * it could be forged. The cookie proves little here: any stream offset up to HELLO_ROOM passes the check.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -175,16 +175,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * "offset" is the segment's position in the client's stream, derived from the SYN cookie. 0 means a first
-	 * segment with a valid cookie, which normally opens a new connection. But the segment could also belong to an
-	 * existing SNI-routed flow. If such a flow exists, require a new SYN from the client (FLOW_REOPENING).
+	 * "offset" is the segment's position in the client's stream, derived from the SYN cookie. At offset 0, the
+	 * cookie is valid, and the segment normally opens a new connection. But if an SNI-routed flow already exists,
+	 * the segment belongs to that flow, unless the client has sent a new SYN (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that this flow got a new SYN. The new connection's segments would have offsets up to
-	 * HELLO_ROOM. A larger offset shows that the client still uses the old connection, so clear the flag. A closing
-	 * flow keeps the flag, because the segment may just have been delayed.
+	 * FLOW_REOPENING is set if a new SYN has matched this flow. A new connection cannot have an offset above
+	 * HELLO_ROOM yet. So a larger offset shows that the old connection is still in use: clear the flag. Do not
+	 * clear it on a closing flow, where this segment may just be a late one.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -226,8 +226,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes half-open flows and replicas of peers' flows, if they have the new connection's addresses and ports. Otherwise the
- * target's next packet would match the old replica, and this node would take over the peer's old flow.
+ * Removes any half-open flow or replica that has the new connection's addresses and ports. An old replica would match
+ * the target's next packet, and this node would then wrongly take over the peer's old flow.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -264,8 +264,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the SNI timers, unless they are running. They are driven by a looping copy of this packet (see tick.h).
-	 * They also build their segments from that copy, so the packet must have no IP options.
+	 * Start the SNI timers if necessary. A copy of this packet then circulates as their clock (see tick.h). The
+	 * copy is also the template for the segments that the timers send, so skip a packet that has IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -285,9 +285,9 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Makes the half-open flow in "entry" time out now, so that it does not delay a drain of the target. Its normal timeout
- * would come late, because each SYN retransmission restarts it. The flow stays in the table, so that the expiry timer
- * finds it and reports the failed handshake.
+ * Makes the half-open flow in "entry" time out now. Otherwise the flow could delay a drain of the target, because each
+ * retransmitted SYN restarts the timeout. The flow is not removed here: the expiry timer must still find it, in order
+ * to report the failed handshake.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

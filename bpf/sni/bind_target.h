@@ -82,7 +82,7 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	/*
 	 * The target did not accept our SYN, because it still has an earlier connection from this client port, most
 	 * often in TIME-WAIT. Answer with an RST, which ends that connection (RFC 9293 section 3.5.1). The next SYN can
-	 * then succeed. If this was the first SYN, send the second without the usual delay.
+	 * then succeed. After the first failed attempt, resend the SYN at once instead of after the usual delay.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -162,8 +162,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* no record_write() needed: splice_flow() stores the flow as established */
 	/*
-	 * An earlier flow from this client port to this target, through another VIP, may still be closing. Remove that
-	 * earlier flow, or the target's replies would match it instead of the new flow.
+	 * The client may have reached this target before, from the same port but through another VIP. If that earlier
+	 * flow is still closing, remove it. Otherwise the target's replies would match it instead of the new flow.
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
@@ -186,9 +186,9 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * Was the offered MSS lowered after this client's handshake? If so, the client still uses the old, larger MSS.
-	 * The time of the handshake is not stored, but its age is at most the sum of the timeouts below. So assume that
-	 * the client is affected if the MSS was lowered within that time.
+	 * The MSS that this host offers to clients may have been lowered after this client's handshake. The client
+	 * would then still use the old, larger MSS. The time of the handshake is not stored, but the timeouts below add
+	 * up to its maximum age. So assume that the client is affected if the MSS was lowered within that period.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -119,11 +119,14 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 }
 
 /*
- * Returns a segment's offset in the client's byte stream, without needing connection state. The segment acknowledges
- * our SYN-ACK, so its acknowledgment number is the cookie plus 1. The cookie contains the client's first sequence
- * number plus a keyed hash. Removing the hash gives that first number, and the offset is the distance from it.
+ * Returns a segment's offset in the client's byte stream, without needing connection state:
  *
- * An invalid cookie causes no error. It gives a meaningless offset below 2^24, which is very unlikely to be 0.
+ * 1. The segment acknowledges our SYN-ACK, so the cookie is the segment's acknowledgment number minus 1.
+ * 2. Subtracting the keyed hash from the cookie gives the client's first sequence number.
+ * 3. The offset is the distance from that number to the segment's sequence number.
+ *
+ * A result of 0 means that this is the client's first segment and that its cookie is valid. An invalid cookie gives a
+ * meaningless offset below 2^24, which is very unlikely to be 0.
  */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {

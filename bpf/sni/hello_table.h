@@ -140,8 +140,8 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that records whether an evicted connection must be reset. If so, the slot holds the connection's SYN
- * cookie as a mark. An empty slot holds 0.
+ * Returns the slot in which an evicted connection can be marked for a reset. The mark is the connection's SYN cookie.
+ * An empty slot holds 0.
  *
  * An eviction may discard bytes that this host has already acknowledged. The client will not resend them, so its
  * connection would hang. Such a connection is marked, and its next segment is answered with an RST. Other evicted

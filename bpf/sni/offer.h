@@ -40,11 +40,12 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Learns from "mss", the MSS in a target's SYN-ACK. Later clients are offered at most this MSS.
+ * Records "mss", the MSS in a target's SYN-ACK. Later clients are offered at most this MSS.
  *
- * The value counts only if it is below both the Ethernet default and the client's MSS. The function returns whether it
- * counted. Some targets merely echo the client's MSS. If an echoed value counted, one client could lower the MSS for
- * all clients.
+ * The function ignores the value and returns false in two cases:
+ * - The value is not below the Ethernet default.
+ * - The value is not below the client's MSS. Some targets merely echo the client's MSS, so one client could otherwise
+ *   lower the MSS for all clients.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)

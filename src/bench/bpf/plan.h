@@ -44,7 +44,7 @@ struct plan {
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
 	/* The lowest client address (for IPv6, its last 32 bits), in host order. Further clients count up from it. */
 	__u32 client;
-	/* Bits 0 to 30: the last frame's flow number. Bit 31 (PLAN_ANSWERS): that flow's reply is due next. */
+	/* The flow number of the last frame. The top bit, PLAN_ANSWERS, is set until the reply has been written. */
 	__u32 flow;
 	__u32 sources; /* enum sources */
 	__u32 pad;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Benchmark programs for the data path's flow table. They fill the table, age its flows as steady traffic would, and
- * measure the cost of a lookup alone. The baseline is a hash map with two entries per flow.
+ * Benchmark programs for the data path's flow table. They fill the table, and give the flows the idle times that steady
+ * traffic would produce. They then measure the cost of a lookup, without any other packet processing. The baseline is a
+ * hash map with two entries per flow.
  */
 /* Most functions of hook/hook.h are declared but not defined here, which is harmless because nothing calls them. */
 #pragma clang diagnostic ignored "-Wundefined-internal"
@@ -12,8 +13,8 @@
 #include "plan.h"
 
 /*
- * next_hop.h includes the packet parser, which needs this function. It is never called, but libbpf refuses an object
- * with an undefined symbol.
+ * next_hop.h includes the packet parser, which refers to this function. The benchmark never calls the function, but
+ * must define it, because libbpf refuses an object with an undefined symbol.
  */
 static __always_inline __u32 hook_length(hook_context *context)
 {

@@ -17,8 +17,8 @@ static void listen_on(const char *port, int poll)
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
 	/*
-	 * The last argument, is_server, is true only for accepted connections. The event loop uses it to tell them from
-	 * listening sockets.
+	 * Pass is_server = false, because this is a listening socket. Accepted connections have is_server = true, so
+	 * the event loop can tell the two apart.
 	 */
 	talk_new(listener, poll, NULL, false);
 }

@@ -196,7 +196,10 @@ static void attach(int interface, int peer)
 {
 	LIBBPF_OPTS(bpf_link_create_opts, no_options);
 
-	/* Attach in native mode first, because only then does BPF_PROG_TEST_RUN accept this ingress interface. */
+	/*
+	 * Attach in native mode first. Only then does BPF_PROG_TEST_RUN accept "interface" as the ingress interface of
+	 * a test packet.
+	 */
 	check(!bpf_xdp_attach(interface, program_of("weir_xdp"), XDP_FLAGS_DRV_MODE, NULL), "attach: weir_xdp, native");
 	check(!bpf_xdp_attach(peer, program_of("weir_xdp"), XDP_FLAGS_SKB_MODE, NULL), "attach: weir_xdp, generic");
 	check(bpf_link_create(program_of("weir_xdp"), if_nametoindex("lo"), BPF_XDP, &no_options) >= 0,

@@ -17,7 +17,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A class file, for tests of the program's structure. A library such as ArchUnit takes ten times as long.
+ * A parsed class file, for tests of the program's structure. These tests would take ten times as long with a library
+ * such as ArchUnit.
  *
  * @param name the binary name, such as {@code io.weir.model.Flow$Peer}
  * @param uses the binary names of Weir's classes that the file mentions: in code, signatures or annotations

@@ -90,7 +90,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void header_includes_form_no_cycle() {
+    void no_header_includes_itself_directly_or_indirectly() {
         assertThat(reachedFrom("balance.h", new TreeSet<>())).contains("abi/base.h");
         assertThat(SOURCES.keySet())
                 .filteredOn(file -> reachedFrom(file, new TreeSet<>()).contains(file))

@@ -72,7 +72,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void setup_backs_up_the_keepalived_file_and_its_undo_option_restores_the_backup() throws IOException {
+    void undoing_a_setup_restores_the_keepalived_file_from_its_backup() throws IOException {
         String old = file("keepalived/keepalived.conf", KEEPALIVED);
         file("keepalived/keepalived.conf.old", "older");
 

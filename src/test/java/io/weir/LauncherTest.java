@@ -27,7 +27,7 @@ class LauncherTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"CliTest,NodeComandsTest", "io.weir.cli.commands.CliTest NodeComandsTest#any", "NodeComands*"})
-    void an_unknown_test_class_is_an_error_that_suggests_similar_names(String names) throws Exception {
+    void the_test_command_refuses_an_unknown_class_and_suggests_similar_names(String names) throws Exception {
         List<String> command = new ArrayList<>(List.of("./weir", "test"));
         command.addAll(List.of(names.split(" ")));
         Ended ended = run(command);

@@ -99,7 +99,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void an_upgrade_keeps_the_api_key_and_the_operators_systemd_drop_ins() throws Exception {
+    void an_upgrade_keeps_the_api_key_and_custom_systemd_drop_in_files() throws Exception {
         Path key = Files.writeString(host.resolve("etc/weir/api-key"), "mine\n");
         Path own = host.resolve("run/systemd/system/weir.service.d/own.conf");
         Files.createDirectories(own.getParent());

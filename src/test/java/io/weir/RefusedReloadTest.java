@@ -58,7 +58,7 @@ class RefusedReloadTest extends ReloadFixture {
                 "settings.dns-cache-path  | :dns-cache-path \"/var/cache/names\"",
                 "settings.admin-api.enabled | :admin-api {:enabled true}"
             })
-    void a_reload_is_refused_and_names_the_setting_if_a_change_needs_a_restart(String path, String setting) {
+    void a_reload_refuses_to_change_a_setting_that_needs_a_restart(String path, String setting) {
         write(WEB, ":udp-timeout-sec 20 " + setting);
 
         assertThatThrownBy(this::reload)
@@ -130,7 +130,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void an_invalid_file_clears_the_reload_success_metric_but_an_invalid_api_request_does_not() {
+    void the_last_reload_metric_reports_invalid_files_but_ignores_invalid_api_requests() {
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
 
         assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);

@@ -106,7 +106,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_reload_reverts_api_changes_but_keeps_drains_and_forced_health() {
+    void a_reload_undoes_changes_made_through_the_api_except_drains_and_health_overrides() {
         ProxyTarget drained = new ProxyTarget("web", Endpoint.parse("10.0.0.1:8080"));
         operations
                 .proxies()
@@ -131,7 +131,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void the_stats_command_line_flag_overrides_the_configuration_file() {
+    void statistics_enabled_on_the_command_line_stay_enabled_after_a_reload() {
         operations.enableStatistics(true);
 
         assertThat(reload.run("test", new ConfigSource(file, true, UnaryOperator.identity())::read))

@@ -149,7 +149,8 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_keeps_the_state_of_this_host_if_given_another_etc_directory() throws IOException {
-        // The fixture passes a temporary directory as --etc, so the files may be meant for another host.
+        // The fixture passes a temporary directory as --etc. Files outside /etc may be meant for another host, so the
+        // undo must not touch the state that this host has stored.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

@@ -41,7 +41,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests three real nodes on loopback addresses that divide the health checks, so that two nodes check each target. */
+/**
+ * Tests how three real nodes divide the health checks, so that two nodes check each target. The nodes run on loopback
+ * addresses.
+ */
 class SharedChecksTest {
 
     private static final int TARGETS = 40;

@@ -45,7 +45,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_replaces_nginx_and_undo_brings_it_back() throws IOException {
+    void replacing_nginx_with_weir_can_be_undone() throws IOException {
         String original = KEEPALIVED.replace("haproxy", "nginx");
         write("keepalived/keepalived.conf", original);
         Path nginx = write("nginx/nginx.conf", NGINX);
@@ -108,7 +108,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_warns_about_a_risky_source_address_on_import_but_not_on_joining_a_cluster() throws IOException {
+    void only_the_first_node_of_a_cluster_warns_about_a_risky_source_address() throws IOException {
         services = with(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])
@@ -186,7 +186,7 @@ class SwitchoverTest extends SwitchoverFixture {
     @CsvSource({
         "10.0.0.21, 192.0.2.90, true",
         "10.0.0.21, 192.0.2.80, true", // the source address is the VIP
-        "10.0.0.21, 10.0.1.90, true", // the source is in another subnet of the server's interface
+        "10.0.0.21, 10.0.1.90, true", // eth1 has two subnets: the server is in one, the source in the other
         "10.0.0.21, 10.0.0.90, false",
         "10.7.0.21, 192.0.2.90, true", // the server (10.7.0.21) is behind a router on eth1
         "10.7.0.21, 10.0.1.90, false",

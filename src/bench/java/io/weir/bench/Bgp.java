@@ -79,8 +79,8 @@ final class Bgp implements Part {
                 rows.accept(replication(cluster, client, nodes));
             }
             for (int connections :
-                    // Also measure with only 200 connections. With the full number, the test client's own pauses can
-                    // exceed the stall time that the benchmark allows.
+                    // Also measure with only 200 connections. With the full number, the test client itself can stall
+                    // for longer than the benchmark's limit for a pause in traffic.
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(all);

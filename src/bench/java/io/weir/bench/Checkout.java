@@ -8,7 +8,7 @@ import java.nio.file.Path;
 /**
  * A directory with a compiled copy of Weir's source code, which a benchmark can run.
  *
- * @param name the name of the tree's column in a report
+ * @param name the heading of this checkout's column in a benchmark report
  */
 record Checkout(Path root, String name) {
 

@@ -56,8 +56,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // Each size is compared with a run of a tenth of that size, to check how fast the time grows. This map holds
-        // the results of those smaller runs. For example, the key 1,000 maps to the results for size 100.
+        // To check how the time grows, the result for size 1,000 is compared with the result for size 100, and so on.
+        // This map stores each result under ten times its size: the result for size 100 has the key 1,000.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);

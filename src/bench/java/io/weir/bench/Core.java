@@ -8,9 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Measures the time that one CPU spends on the benchmark. The result is the sum of two CPU times: that of the calling
- * thread, and that of the CPU's ksoftirqd. The calling thread's time includes the kernel's processing of the packets
- * that the thread sends. Other threads are not counted, so their load does not affect the result.
+ * Measures the time that one CPU spends on the benchmark. It adds the CPU times of two threads: the calling thread and
+ * this CPU's ksoftirqd. When the calling thread sends a packet, the kernel's work on the packet counts as that thread's
+ * time. Other threads are not counted, so their load does not affect the result.
  *
  * @param wall whether to use the wall clock instead. This is needed with CONFIG_IRQ_TIME_ACCOUNTING, where packet
  *     processing is not charged to any thread
@@ -28,7 +28,7 @@ record Core(int number, Path softirqs, boolean wall) {
         return new Core(number, Path.of("/proc", process, "schedstat"), apart);
     }
 
-    /** Pins the calling platform thread to this processor. The kernel then also processes its packets there. */
+    /** Pins the calling platform thread to this CPU. The kernel then processes the thread's packets there too. */
     void pin() throws IOException {
         String thread = Path.of("/proc/thread-self").toRealPath().getFileName().toString();
         Run.command("taskset", "-cp", Integer.toString(number), thread);

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Compares full NAT between IPv4 and IPv6 with full NAT within the client's address family. */
+/**
+ * Compares two cases of full NAT. In one, the client and the target have the same address family. In the other, Weir
+ * translates between IPv4 and IPv6.
+ */
 final class CrossFamily implements Part {
 
     private static final int CONNECTIONS = 1 << 20;

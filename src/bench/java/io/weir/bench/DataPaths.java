@@ -39,7 +39,7 @@ record DataPaths(Checkout own, Checkout other) implements Part {
     }
 
     /**
-     * The result of starting and measuring the nodes of both Weir builds once. It holds each build's median time per
+     * One sample, for which a node of each Weir build is started and measured. It holds each build's median time per
      * packet, and the median ratio of the two times.
      */
     private record Start(double own, double other, double ratio) {}
@@ -72,7 +72,8 @@ record DataPaths(Checkout own, Checkout other) implements Part {
                 DrivenNode first = new DrivenNode(ownFirst ? own : other, mode, driver, 1);
                 DrivenNode second = new DrivenNode(ownFirst ? other : own, mode, driver, 2)) {
             Pair pair = ownFirst ? new Pair(first, second, starts) : new Pair(second, first, starts);
-            // Pin a new thread to one CPU. If this thread were pinned, nodes started later would inherit its affinity.
+            // Measure on a new thread, and pin only that thread to a CPU. The calling thread must stay unpinned,
+            // because the nodes that it starts later would inherit its CPU affinity.
             NetworkNamespace.run(Path.of("/proc/self/ns/net"), () -> {
                 Core.of(Runtime.getRuntime().availableProcessors() - 1).pin();
                 measure(pair, driver, mode, Addresses.V4);

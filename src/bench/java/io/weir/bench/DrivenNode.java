@@ -140,9 +140,9 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
-            // This reply must keep the port that NAT chose. But the driver writes a client address and port into every
-            // frame, at two offsets that the Frame specifies. The offsets 6 and 10 make these writes harmless: they
-            // land in the source MAC address, which nothing reads.
+            // The driver writes a client address and port into every frame. In this reply, that would overwrite the
+            // port that NAT chose. So tell the driver to write at the offsets 6 and 10 instead. Those bytes are the
+            // source MAC address, which nothing reads.
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }
@@ -151,9 +151,9 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // In full NAT, the target sends its SYN-ACK to a NAT source address. The driver fills in only the last 32 bits
-        // of that address. The other bits of an IPv6 address must already be right, so build the SYN-ACK with a real
-        // NAT source address.
+        // In full NAT, the target sends its SYN-ACK to a NAT source address. For each flow, the driver overwrites only
+        // the last 32 bits of the SYN-ACK's destination. That is not enough for an IPv6 address. So build the SYN-ACK
+        // with one of the NAT source addresses, which supplies the remaining bits.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());

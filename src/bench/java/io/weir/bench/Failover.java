@@ -132,7 +132,8 @@ final class Failover implements Part {
     }
 
     /**
-     * Measures the effect on connections while the active node's JVM is killed or stopped, but its BPF programs run.
+     * Measures the effect on connections when the active node's JVM is killed or stopped. The node's BPF programs keep
+     * running.
      */
     private void jvm(Duration length, Consumer<Row> rows) {
         try (Drill drill = new Drill(Bench.NAME, 2, WeirBalancer::new)) {

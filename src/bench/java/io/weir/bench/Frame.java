@@ -15,7 +15,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
     static final int SYN = 2;
     static final int ACK = 16;
 
-    /** The size of a template frame, which fits the Ethernet, IPv6 and TCP headers. It must match plan.h. */
+    /** The size of a template frame. It has room for the Ethernet, IPv6 and TCP headers, and must match plan.h. */
     static final int BYTES = 80;
 
     private static final int ETHERNET = 14;
@@ -68,7 +68,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         return placed(frame, net, toOther, header);
     }
 
-    /** Returns a copy of this TCP segment without the zero padding that makes up its payload. */
+    /** Returns a copy of this TCP segment with no payload. The original payload is only zero padding. */
     Frame withoutPayload(Addresses net) {
         int header = ETHERNET + (net.v4() ? 20 : 40);
         ByteBuffer frame = ByteBuffer.wrap(Arrays.copyOf(bytes, header + TCP_BYTES));

@@ -154,8 +154,8 @@ final class FullNat implements Part {
     }
 
     /**
-     * Starts Weir in full NAT mode in the network namespace {@code lane}. The namespace is named "native" or "tc", and
-     * that name is also the value of {@code :xdp-mode}.
+     * Starts Weir in full NAT mode in the network namespace of {@code lane}. The namespace's name, "native" or "tc", is
+     * also used as Weir's {@code :xdp-mode}.
      */
     private static WeirProcess weir(Site site, Site.Lane lane) {
         String proxy =

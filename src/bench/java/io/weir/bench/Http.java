@@ -25,10 +25,12 @@ final class Http implements Part {
     private static final String WEIR_TC = "weir TC";
     private static final String HAPROXY = "HAProxy";
 
-    /** The port on which nginx serves plain HTTP. On {@link #WITH_HEADER}, it expects a PROXY protocol header first. */
+    /** The port on which nginx serves plain HTTP. */
     static final int HTTP = 8080;
 
+    /** The port on which nginx expects a PROXY protocol header before the HTTP request. */
     static final int WITH_HEADER = 8081;
+
     private static final int BULK = 5201;
 
     @Override

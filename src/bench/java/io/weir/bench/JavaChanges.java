@@ -100,8 +100,8 @@ final class JavaChanges {
     }
 
     /**
-     * Returns the large target list with its last address replaced by 172.20.8.{@code seed}. The seed also sets the
-     * first target's weight.
+     * Returns a variant of the large target list. {@code seed} determines the first target's weight and the last
+     * target's address. For example, seed 5 gives the address 172.20.8.5.
      */
     private static String otherTarget(int seed) {
         return LargeConfig.targets(seed).replace("172.20.4.200", "172.20.8." + seed);

@@ -28,7 +28,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** Memory is sampled once a second. The sampling lasts this many times {@code Effort.loadSeconds()}. */
+    /** Memory is sampled once a second, for {@code LOOKS * Effort.loadSeconds()} seconds. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";
@@ -103,7 +103,7 @@ final class Memory implements Part {
             TimeUnit.SECONDS.sleep(1);
         }
         String counted = site.in(lane.role(), "curl -sf '" + API + "connections/count'");
-        // The table is filled in batches, so it can hold a few more flows than requested.
+        // A count above FLOWS is no error, because the table is filled in whole batches.
         if (Integer.parseInt(counted.replaceAll("\\D", "")) < FLOWS) {
             throw new IllegalStateException("the node sees fewer connections than were made: " + counted);
         }

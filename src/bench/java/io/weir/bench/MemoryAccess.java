@@ -41,8 +41,8 @@ record MemoryAccess(double nanos, boolean hugePages) {
     private static final int ROUNDS = 9;
 
     /**
-     * Measures the memory access time. Call this right after the benchmark whose result is compared with it, because
-     * the speed of a shared machine varies.
+     * Measures the memory access time, as a baseline for a benchmark. Call this right after that benchmark, because the
+     * speed of a shared machine varies over time.
      */
     static MemoryAccess measure() {
         try (Arena arena = Arena.ofConfined()) {

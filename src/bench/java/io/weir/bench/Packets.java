@@ -20,8 +20,9 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The sequence number offset and window scaling of an SNI-routed flow. Weir offered the client a window scale of 8,
-     * but the target uses Linux's usual 7. So the benchmark includes rescaling the window of each packet.
+     * The sequence number offset and window scaling of an SNI-routed flow. In this flow, the client expects a TCP
+     * window scale of 8, but the target uses 7, as is usual on Linux. So the data path must convert the window in each
+     * packet, and the benchmark includes that cost.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 

@@ -69,7 +69,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    /** Writes a TCP listener and a UDP listener with {@code :per-datagram}, both in the given forwarding mode. */
+    /** Writes a TCP and a UDP listener in the given forwarding mode. The UDP listener has {@code :per-datagram}. */
     void writePerDatagram(Mode mode) {
         targets();
         try (Arena arena = Arena.ofConfined()) {

@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
- * The baseline for the benchmarks: a minimal BPF NAT load balancer (prototype.bpf.c). It is set up with the same
- * listener, target and flows as Weir is in {@link WeirTables}.
+ * The baseline for the benchmarks: a minimal BPF NAT load balancer (prototype.bpf.c). Its listener, target and flows
+ * match those that {@link WeirTables} sets up for Weir.
  */
 final class Prototype implements AutoCloseable {
 

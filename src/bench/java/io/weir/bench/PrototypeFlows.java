@@ -16,7 +16,11 @@ final class PrototypeFlows {
 
     private PrototypeFlows() {}
 
-    /** Inserts the entries for one direction of the first {@code count} flows, all with the same map value. */
+    /**
+     * Inserts one map entry for each of the first {@code count} flows. Every entry gets the same {@code value}.
+     *
+     * @param forward true to insert the keys of requests, false to insert the keys of replies
+     */
     static void install(BpfMap map, boolean forward, int protocol, MemorySegment value, int count) {
         try (Arena arena = Arena.ofConfined()) {
             int batch = Math.min(count, BATCH);

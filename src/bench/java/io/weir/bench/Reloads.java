@@ -14,8 +14,8 @@ final class Reloads implements Part {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * The performance goal for a reload: the maximum time per changed weight. The unit of time is one access to main
-     * memory, as measured on this machine.
+     * The performance goal for a reload. Each changed weight may take at most as long as this many accesses to main
+     * memory. The benchmark measures the time of one access on this machine.
      */
     private static final int WEIGHT_ACCESSES = 3_100;
 

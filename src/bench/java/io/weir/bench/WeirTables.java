@@ -52,12 +52,12 @@ import java.util.stream.Stream;
  */
 final class WeirTables implements AutoCloseable {
 
-    /** The size of the Maglev lookup table. Weir would choose this size for 1,000 targets. */
+    /** The size of the Maglev lookup table. Weir would choose this size for 500 targets of equal weight. */
     private static final int SLOTS = 65537;
 
     /**
-     * Relates the BPF maps {@code slots} (the Maglev tables) and {@code members} (the target lists). For example, a
-     * target group at offset 160 in {@code slots} is at offset 10 in {@code members}.
+     * A target group has an offset in the BPF map {@code slots} (the Maglev tables). Dividing that offset by this
+     * number gives the group's offset in the BPF map {@code members} (the target lists).
      */
     private static final int SLOTS_A_MEMBER = 16;
 

@@ -42,7 +42,7 @@ final class Witness implements AutoCloseable {
         return slices.readLong(2 * ServiceAbi.Service.GROUP.getInt(known(address)), 0);
     }
 
-    /** Whether the route map has a source route that matches the client, for the listener on {@code address}. */
+    /** Whether the listener on {@code address} has a source route for this client in the BPF maps. */
     boolean hasRoute(String address, String client) {
         MemorySegment key = ServiceAbi.RouteKey.LAYOUT.allocate(arena);
         ServiceAbi.RouteKey.PREFIX_LENGTH.set(key, SCOPE_BITS + 32);

@@ -29,8 +29,9 @@ public final class HiddenSecrets {
     }
 
     /**
-     * Fills in missing secrets from the running configuration, so that a caller can send back a configuration that it
-     * received. To remove a secret, the caller sends null.
+     * Copies missing secrets from the running configuration into {@code tree}. The admin API omits secrets from its
+     * responses, so they are missing when a caller sends a configuration back. To remove a secret, the caller sets it
+     * to null.
      */
     public static Object keep(Object tree, Desired running) {
         Map<String, Object> known = ConfigTree.of(running);
@@ -53,7 +54,10 @@ public final class HiddenSecrets {
         return whole;
     }
 
-    /** Returns a copy of the tree, with {@code change} applied to the map that holds the path's last key. */
+    /**
+     * Returns a copy of the tree with one entry edited. For the path [a, b, c], the callback {@code change} receives a
+     * copy of the map at a.b, and the key c.
+     */
     private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
         if (!(tree instanceof Map<?, ?> section)) {
             return tree;

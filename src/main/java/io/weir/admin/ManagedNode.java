@@ -113,7 +113,10 @@ public record ManagedNode(
     /** Changes one target's weight atomically, so that concurrent changes to other targets are not lost. */
     @FunctionalInterface
     public interface Weights {
-        /** Sets a target's weight in the given source route or SNI route, or else in the proxy's default group. */
+        /**
+         * Sets a target's weight. {@code source} selects a source route, and {@code hostname} selects an SNI route. If
+         * both are empty, the weight is set in the proxy's default group.
+         */
         void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
     }
 
@@ -122,7 +125,10 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** Whether standby will end at the next reboot. That happens only if a forced standby was not saved to disk. */
+        /**
+         * Whether standby will end at the next reboot. Standby is normally saved to disk and survives a reboot. Only a
+         * forced standby can be active without having been saved.
+         */
         boolean endsWithReboot();
 
         /**

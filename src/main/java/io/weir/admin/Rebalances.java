@@ -26,8 +26,9 @@ public interface Rebalances {
     }
 
     /**
-     * @param group the name of the target group: {@code default}, or a route's source or server name. Routes with the
-     *     same targets and weights form one group, whose name lists all of them, separated by commas
+     * @param group the name of the target group. It is {@code default} for the default targets. A route's group is
+     *     named after the source or the server name that the route matches. Routes with the same targets and weights
+     *     share one group, and their names are joined with commas
      * @param connections the open TCP connections that came through this group
      * @param share the number of connections that the target should have
      */

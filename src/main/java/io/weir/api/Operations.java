@@ -68,7 +68,10 @@ public interface Operations extends AutoCloseable {
     /** Turns flow events and per-connection traffic counters on or off. */
     void enableStatistics(boolean enabled);
 
-    /** Does nothing. No rebalancing is needed, because least-connections always uses live connection counts. */
+    /**
+     * Does nothing. The least-connections algorithm always uses the current connection counts, so it needs no update.
+     * This method is unrelated to the command {@code weir rebalance}.
+     */
     void rebalance();
 
     /** Returns the current state of the load balancer without blocking. */

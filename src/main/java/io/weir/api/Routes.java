@@ -5,7 +5,7 @@ import io.weir.model.Group;
 import io.weir.model.SourceRoute;
 import java.util.List;
 
-/** The source routes of one proxy. All methods throw RefusedException (UNKNOWN_PROXY) if it does not exist. */
+/** The source routes of one proxy. All methods throw RefusedException (UNKNOWN_PROXY) if the proxy does not exist. */
 public interface Routes {
 
     /** Adds a route. Throws RefusedException (DUPLICATE_ROUTE, INVALID_GROUP, UNRESOLVED_NAME or NO_ROOM). */

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 public interface Stats {
 
     /**
-     * Totals over the flow table. Packets and bytes are counted only if statistics are enabled. Both counts include
-     * connections that are closing, and the byte counts include IP headers.
+     * Totals over the flow table. Packets and bytes are counted only if statistics are enabled. The packet and byte
+     * counts include the traffic of closing connections. The byte counts include IP headers.
      *
      * @param totalConnections the number of open connections
      * @param totalPacketsForward the packets from clients to targets

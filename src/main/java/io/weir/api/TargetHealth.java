@@ -11,7 +11,7 @@ import java.util.Set;
 /**
  * The health of a target.
  *
- * @param status the result of the checks; UNKNOWN before the first result, and without checks
+ * @param status the result of the checks; UNKNOWN if there is no result yet, or the target has no checks
  * @param error the error of the last failed check; empty if there is none or the target is healthy again
  * @param since when the target got this status
  * @param forced the operator's override: true for healthy, false for administratively down

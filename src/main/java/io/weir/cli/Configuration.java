@@ -11,8 +11,8 @@ import java.util.stream.Stream;
  * @param refusals the reasons why {@code weir run} would still refuse the file; empty if it would run
  * @param warnings settings that have no effect, or whose effect is probably unintended
  * @param notes remarks that require no change
- * @param unusableFiles reads the configured keys and certificates, and returns an error for each invalid one; files
- *     that cannot be read here are skipped
+ * @param unusableFiles a function that returns an error for each invalid key file or certificate file. It skips files
+ *     that this process cannot read
  */
 public record Configuration(
         Desired desired,

@@ -44,8 +44,8 @@ public final class ControlCharacters {
     }
 
     /**
-     * Returns a writer that writes control characters other than line feeds and tabs as Unicode escapes. EDN and JSON
-     * strings accept these escapes, so a printed configuration can be read back.
+     * Returns a writer that replaces control characters with Unicode escapes. Line feeds and tabs are not replaced. EDN
+     * and JSON strings accept these escapes, so a printed configuration can be read back.
      */
     public static PrintWriter escaping(PrintWriter out) {
         return new PrintWriter(out, true) {

@@ -20,8 +20,12 @@ public final class AdvertisedAddress {
     private AdvertisedAddress() {}
 
     /**
-     * Returns the address to advertise. The first choice is the configured address, the second is the source address of
-     * the route to the first seed, and the last is the first address of an interface.
+     * Returns the address to advertise. In order of preference, this is:
+     * <ol>
+     * <li>the configured address
+     * <li>the source address of the route to the first seed
+     * <li>the first address of an interface
+     * </ol>
      *
      * @throws IllegalStateException if the host has no usable address
      */

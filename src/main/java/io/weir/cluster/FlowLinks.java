@@ -130,7 +130,7 @@ final class FlowLinks implements AutoCloseable {
         listener.ifPresent(there -> there.frame(peer, frame));
     }
 
-    /** Adapts a connection to the {@link PeerLink} interface. It accepts frames only while the connection is up. */
+    /** Adapts a connection to the {@link PeerLink} interface. Frames are refused while the connection is down. */
     private record Link(NodeId peer, Route route, FlowKind holds, boolean readsCloseFlags) implements PeerLink {
         @Override
         public boolean offer(byte[] frame) {

@@ -87,7 +87,11 @@ public final class Membership implements AutoCloseable {
                 changes);
     }
 
-    /** @throws IllegalStateException if this host's name does not resolve, or it has no address for peers to reach */
+    /**
+     * Checks that this host's name resolves, and that the host has an address at which peers can reach it.
+     *
+     * @throws IllegalStateException if either check fails
+     */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
         AdvertisedAddress.of(AdvertisedAddress.bound(settings));
@@ -319,7 +323,10 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** If two live nodes have the same name, refuses the newcomer's data. It would overwrite the other's data. */
+        /**
+         * Refuses data links from a node whose name already belongs to another live node. Otherwise the new node's data
+         * would overwrite the existing node's data.
+         */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

@@ -155,7 +155,10 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && nth >= 2;
     }
 
-    /** Whether all ints in the serialized form of {@code type} are collection sizes, which the reader must check. */
+    /**
+     * Whether every int in a serialized {@code type} is the size of a collection. {@link AllowlistInput} rejects a size
+     * that exceeds the number of bytes left in the message.
+     */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }
@@ -166,7 +169,7 @@ final class MessageAllowlist {
      *
      * <ul>
      *   <li>The content must have the Java class that belongs to the type.
-     *   <li>The message must be wrapped in a gossip message if its type is in {@link #IN_GOSSIP}, and unwrapped if not.
+     *   <li>A type in {@link #IN_GOSSIP} must arrive inside a gossip message. No other type may arrive that way.
      * </ul>
      */
     static void requireValid(Message message, Class<?> enclosing) {

@@ -51,7 +51,10 @@ final class MissingPeers {
         return Stream.concat(seeds().stream(), met.stream()).toList();
     }
 
-    /** Forgets a removed peer's addresses. A seed address is still tried, in case a new node takes it over. */
+    /**
+     * Stops expecting a removed peer at its addresses. If one of them is a seed, this node keeps trying to connect to
+     * it, because a new node may get that address.
+     */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);

@@ -20,9 +20,9 @@ final class PeerSearch {
     private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);
 
     /**
-     * How long to wait for an expected peer to join. A limit is needed, because its address may accept connections
-     * although no node will join. The address may lead to a stopped process, to another program, or to a node that is
-     * excluded because its name is already in use.
+     * How long to wait for an expected peer to join. The wait needs a limit, because an open port does not prove that a
+     * peer will join. The port may belong to a stopped process or to another program. It may also belong to a node that
+     * cannot join because its name is already in use.
      */
     static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
 

@@ -170,7 +170,7 @@ final class Roster {
         gone.stream().limit(Math.max(0, gone.size() - GONE)).forEach(start -> holders.remove(start.node));
     }
 
-    /** Applies a report that a member is alive or suspected, taken from a message of the SWIM library (scalecube). */
+    /** Marks a member as alive or suspected. The status comes from a message of the SWIM library (scalecube). */
     List<MembershipEvent> seen(MessageAllowlist.Sighting sighting, long now) {
         UUID boot;
         try {

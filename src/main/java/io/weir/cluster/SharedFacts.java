@@ -218,8 +218,10 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     /**
      * Sends an operator's decision about a target to all nodes, where it overrides the current state.
      *
-     * @return false if this kind of state is not shared. Also false if the target is not configured here, and this node
-     *     has no room to store more such targets
+     * <p>Nothing is sent in two cases. First, sharing is turned off for this kind of state. Second, the target is not
+     * configured on this node and the storage for unconfigured targets is full.
+     *
+     * @return whether the decision was sent
      */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));

@@ -113,7 +113,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Returns this host's name between commas, for use inside a sentence. Returns "" if the name is unknown. */
+    /** Returns this host's name for use inside a sentence, such as ", lb-1,". Returns "" if the name is unknown. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }

@@ -82,7 +82,10 @@ public final class Changes {
         return proxies;
     }
 
-    /** Compares the proxies by name. To save memory, only changed proxies are converted to trees, one at a time. */
+    /**
+     * Compares the proxies that have the same name. A detailed comparison needs a {@link ConfigTree} of each proxy. To
+     * save memory, these trees are built only for changed proxies, one proxy at a time.
+     */
     private void compareProxies(Map<String, Proxy> before, Map<String, Proxy> after) {
         for (String name : both(before, after)) {
             Proxy old = before.get(name);
@@ -103,9 +106,9 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // The key :sni-routes was added or removed. Report one change per route, because one change with all routes
-            // would be too long to print in full. This is not done for :source-routes, because API clients expect a
-            // single change there.
+            // The whole key :sni-routes was added or removed. Report each route as a separate change, because the whole
+            // list would be too long to print. In contrast, :source-routes is reported as a single change, because API
+            // clients expect that.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later

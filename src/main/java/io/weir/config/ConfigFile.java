@@ -267,7 +267,10 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** Returns all host names and target sources (SRV names, files), keyed by their path in the configuration. */
+    /**
+     * Returns all host names, SRV names and files of targets. The key of each entry is its location in the
+     * configuration.
+     */
     public Map<String, String> hosts() {
         Map<String, String> hosts = new TreeMap<>();
         for (int i = 0; i < desired.proxies().size(); i++) {

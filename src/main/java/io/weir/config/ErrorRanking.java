@@ -9,7 +9,10 @@ public final class ErrorRanking {
 
     private ErrorRanking() {}
 
-    /** Returns the formatted errors with unknown keys first, because a typo also causes a "missing key" error. */
+    /**
+     * Returns the formatted errors. "Unknown key" errors come first: a misspelled key causes both an "unknown key" and
+     * a "missing key" error, and only the first of these shows the typo.
+     */
     public static List<String> of(ConfigException invalid) {
         return invalid.findings().stream()
                 .sorted(Comparator.comparing(ConfigFinding::type))

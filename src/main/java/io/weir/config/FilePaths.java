@@ -49,8 +49,8 @@ public final class FilePaths {
                     Paths.key(SETTINGS, "commands"),
                     "only the configuration file may name a program: write it there and run 'weir reload'");
         }
-        // :address-hook names one of the programs under :commands. Refuse to set it to a different program, because
-        // that program may not expect the arguments that Weir passes to an address hook.
+        // :address-hook selects one of the programs under :commands. Refuse a new value for this setting, because the
+        // newly selected program may not expect the arguments that Weir passes to an address hook.
         Optional<String> hook = wanted.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put(

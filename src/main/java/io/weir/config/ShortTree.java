@@ -73,7 +73,7 @@ final class ShortTree {
         return rest;
     }
 
-    /** Casts a value to a map. Returns an empty map for any other value. */
+    /** Casts a value to a map. Returns an empty map if the value is not a map. */
     @SuppressWarnings("unchecked") // configuration trees have only string keys
     static Map<String, Object> map(@Nullable Object value) {
         return value instanceof Map<?, ?> ? (Map<String, Object>) value : Map.of();

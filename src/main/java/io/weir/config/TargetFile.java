@@ -61,7 +61,10 @@ public final class TargetFile {
         }
     }
 
-    /** Resolves the path of a file of targets against the configuration file's directory, if there is one. */
+    /**
+     * Returns the absolute path of a file of targets. A relative path starts at the configuration file's directory. If
+     * there is no configuration file, it starts at the working directory.
+     */
     public static Path path(String location, Optional<Path> configuration) {
         return configuration
                 .map(file -> file.toAbsolutePath().normalize().resolveSibling(location))
@@ -69,8 +72,8 @@ public final class TargetFile {
     }
 
     /**
-     * Returns the error message for a target that yields no address. {@code host} is the target's host name, SRV name
-     * or file.
+     * Returns the error message for a target that cannot be resolved to any address. {@code host} identifies the
+     * target: it is a host name, an SRV name or a file of targets.
      */
     public static String unresolved(String host) {
         return TargetSource.parse(host)

@@ -83,11 +83,11 @@ final class HostSetup {
     }
 
     /**
-     * Records a listener's mode. Returns true for the first NAT listener. The caller must then run {@link #prepareAll},
-     * which enables IP forwarding.
+     * Records whether a listener uses plain NAT. Returns true for the first listener that does. The caller must then
+     * run {@link #prepareAll}, which enables IP forwarding.
      *
-     * <p>That call is needed even if this process has had no other listener. An earlier process may have attached an
-     * interface without NAT, and left IP forwarding off.
+     * <p>Forwarding can be off even if this is the very first listener of this process. An earlier process without NAT
+     * listeners may have attached the interfaces without enabling forwarding.
      */
     boolean note(Image.Service service) {
         boolean hadNatListener = hasNatListener;
@@ -122,7 +122,8 @@ final class HostSetup {
 
     /**
      * Whether the kernel must forward IP packets. Only plain NAT needs this; full NAT and direct server return do not.
-     * Plain NAT is assumed until the first listener is known. Removing a NAT listener does not change the result.
+     * The result is true while no listener is known yet. It is also true once a plain NAT listener has been added, even
+     * if that listener is removed later.
      */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;

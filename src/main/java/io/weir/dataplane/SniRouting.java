@@ -18,7 +18,7 @@ final class SniRouting {
     private boolean isStarted;
     private volatile Optional<String> refusal = Optional.empty();
 
-    /** Starts SNI routing at once if an earlier process has left its maps. */
+    /** Starts SNI routing at once if the SNI maps of an earlier Weir process still exist. */
     SniRouting(BpfObjects objects, PinDirectory pins, HostRecord record) {
         this.objects = objects;
         this.pins = pins;

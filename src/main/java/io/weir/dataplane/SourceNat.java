@@ -145,8 +145,9 @@ final class SourceNat {
 
     /**
      * Handles a change of interfaces, addresses or routes. If the host has lost a NAT source address, the UDP flows
-     * that use it are deleted. Otherwise their clients' datagrams would keep the broken flows alive forever. TCP
-     * connections are kept, because the address may come back. The kernel treats its own TCP connections the same way.
+     * that use it are deleted. These broken flows might never expire, because each datagram from the client keeps them
+     * alive. TCP connections are kept, because the address may come back. The kernel treats its own TCP connections the
+     * same way.
      */
     synchronized void networkChanged(TrackedFlows flows) {
         if (!isStarted) {

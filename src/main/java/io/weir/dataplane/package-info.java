@@ -1,7 +1,7 @@
 /**
- * The Java side of the data path. {@link io.weir.dataplane.KernelDataplane} implements interfaces of {@code engine},
- * {@code stats} and {@code flow} with {@code linux.bpf}. It connects the packages below, each of which uses only the
- * packages listed before it:
+ * The Java side of the data path. The packages {@code engine}, {@code stats} and {@code flow} define Java interfaces.
+ * {@link io.weir.dataplane.KernelDataplane} implements them, using {@code linux.bpf} and the packages below. Each
+ * package in this list uses only those listed before it:
  * <ul>
  * <li>{@code abi}: the structs, enums and maps that Java shares with the programs
  * <li>{@code host}: pins, interfaces and kernel settings

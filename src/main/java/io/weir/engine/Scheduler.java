@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs background tasks until it is closed. A task that throws an exception is logged and runs again.
+ * Runs background tasks until it is closed. If a task throws an exception, the exception is logged and the task runs
+ * again.
  *
- * <p>Each task has its own platform thread, so a blocked task delays no other task. The thread inherits the network
- * namespace of the thread that adds the task, which a pooled or virtual thread would not.
+ * <p>Each task has its own platform thread, so a blocked task delays no other task. This thread inherits the network
+ * namespace of the caller that adds the task. A pooled or virtual thread would not inherit it.
  */
 public final class Scheduler implements AutoCloseable {
 

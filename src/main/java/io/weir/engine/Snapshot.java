@@ -169,8 +169,8 @@ public record Snapshot(
     }
 
     /**
-     * Returns the targets that still have the same index in the snapshot {@code later}. Checking the index alone is not
-     * enough, because a removed target's index can be given to another target.
+     * Returns the targets that still have the same index in the snapshot {@code later}. The endpoints are compared too,
+     * because a removed target's index can be reused for another target.
      */
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());

@@ -13,16 +13,16 @@ final class BucketRequests {
     private final BitSet unknown = new BitSet();
 
     /**
-     * The hash buckets with a flow that did not fit into this node's replica table. Once the table has room, this node
-     * asks the peer to resend these buckets.
+     * Schedules when to ask the peer to resend the flows that did not fit into this node's replica table. The request
+     * is sent only when the table has room again.
      */
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * Schedules the requests to resend contested flows. A flow is contested if both this node and the peer forward it.
+     * Schedules when to ask the peer to resend contested flows. A flow is contested if both nodes forward it.
      *
-     * <p>When the peer resends such a flow, this node can give the flow up. It does so only if it has seen no packet of
-     * the flow for 2 s. So the first request is delayed by slightly more than 2 s.
+     * <p>When the resent flow arrives, this node gives up its own copy, but only if that copy has seen no packet for
+     * 2 s. The first request therefore waits slightly more than 2 s.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 

@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Replaces flow replication when it is disabled on this node. It sends each peer a SILENCE frame, which tells the peer
- * to drop its replicas of this node's flows.
+ * The {@link Replication} that a node uses if flow replication is disabled. This class sends each peer a SILENCE frame,
+ * which tells the peer to drop its replicas of this node's flows.
  *
- * <p>One SILENCE frame is not enough. The frame may be lost, and a peer that declares this node dead forgets that
- * replication is disabled here. So this class also answers every incoming frame with SILENCE. Peers send a frame every
- * second.
+ * <p>One SILENCE frame is not enough, because the frame may be lost. Also, if a peer declares this node dead, the peer
+ * forgets that replication is disabled here. So this class answers every incoming frame with another SILENCE. Peers
+ * send a frame every second.
  */
 public final class DisabledReplication implements Replication {
 

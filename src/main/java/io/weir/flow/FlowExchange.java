@@ -57,7 +57,7 @@ final class FlowExchange {
     private long clock;
 
     /**
-     * @param random generates the hash secret and the first stream number. A restart must yield new values
+     * @param random generates the hash secret and the first stream number. Both must differ after each restart
      * @param sumNanos the interval at which a checksum of all flows is sent to each peer
      */
     FlowExchange(NodeId self, OwnFlows own, Shadows shadows, RandomGenerator random, long sumNanos, long now) {
@@ -99,7 +99,7 @@ final class FlowExchange {
 
     /**
      * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs arrive out of order, so the flow
-     * may already have been reported as closed. In that case nothing is sent, or the peers would recreate the flow.
+     * may already have been reported as closed. Then nothing is sent, because the peers would recreate the flow.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (carried.flows().containsAsIs(carried.flows().of(flow))) {
@@ -121,9 +121,9 @@ final class FlowExchange {
     }
 
     /**
-     * Closes a replaced flow on the peers that cannot store its replacement. For example, the new flow B has the same
-     * addresses and ports as flow A. A peer normally overwrites A when it receives B. But B may use a feature that the
-     * peer's Weir version lacks, such as source NAT. That peer never receives B, so it needs a close event for A.
+     * Closes an old flow A on some peers when a new flow B reuses the addresses and ports of A. Normally a peer
+     * receives B and overwrites A. But an older peer does not receive B if B uses a feature that the peer lacks, such
+     * as source NAT. That peer would keep A, so this method sends it a close event for A.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {

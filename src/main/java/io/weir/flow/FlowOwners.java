@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Tracks which nodes, including this one, forward each flow. When a peer reports a flow, the receiving code uses this
- * information to handle the case that another node forwards the same flow.
+ * Tracks which nodes, including this one, forward each flow. When a peer reports a flow, this node can then find out
+ * whether another node also forwards that flow.
  *
  * @param own this node's flow table
  * @param carried an index of the flows that this node forwards
@@ -28,13 +28,16 @@ record FlowOwners(
         return carried.contains(flow);
     }
 
-    /** Returns the newest {@link FlowKind} that a peer supports. Assumes that a disconnected peer supports all. */
+    /**
+     * Returns the newest feature ({@link FlowKind}) that a peer's Weir version supports. A disconnected peer is assumed
+     * to support all features.
+     */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Whether the peer supports the features, such as source NAT, with which this node forwards the flow. */
+    /** Whether the peer supports the features that this flow uses on this node, such as source NAT. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }
@@ -51,7 +54,10 @@ record FlowOwners(
         }
     }
 
-    /** Sends a flow to a peer again. Used when the peer reports it as closed, but this node still forwards it. */
+    /**
+     * Sends a flow to a peer again. This is needed if the peer reports that the flow is closed, but this node still
+     * forwards the flow.
+     */
     void resend(NodeId peer, FlowRecord flow) {
         Optional.ofNullable(outgoing.get(peer))
                 .ifPresent(stream -> own.find(flow).ifPresent(found -> sendOpened.accept(stream, found)));

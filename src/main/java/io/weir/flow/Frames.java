@@ -53,7 +53,8 @@ public final class Frames {
     /** Reads a count (2 bytes) and that many elements. */
     public static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         int count = in.getChar();
-        // The count is untrusted, so limit the initial capacity to what the frame can hold at 7 bytes per element.
+        // The count is untrusted, so do not let it cause a large allocation. Limit the initial capacity to an estimate
+        // of how many elements fit into the rest of the frame, assuming 7 bytes each.
         List<T> elements = new ArrayList<>(Math.min(count, in.remaining() / 7));
         for (int i = 0; i < count; i++) {
             elements.add(element.apply(in));

@@ -16,14 +16,13 @@ import java.util.function.Predicate;
  * <ol>
  * <li>The remaining nodes divide the flows by rendezvous hashing, and each node takes over its share. If another node
  *     then dies, the flows are divided again.
- * <li>After the delay {@link Replication#ABSENCE}, each node takes over all flows that are left. So no flow is lost,
- *     even if the nodes had different views of the cluster. This step repeats at the same interval until no flow is
- *     left, at most 20 times.
+ * <li>Each node waits for {@link Replication#ABSENCE}, and then takes over all flows that are left. So no flow is lost,
+ *     even if the nodes had different views of the cluster. This step repeats until no flow is left, at most 20 times.
  * </ol>
  *
- * <p>If the owner is dead, step 1 runs at once. An owner that shut down cleanly, or was missing when this process
- * started, may still be forwarding or may return. For such an owner, step 1 also waits for {@link Replication#ABSENCE}.
- * If the owner returns, the remaining steps are cancelled.
+ * <p>If the owner is dead, step 1 runs at once. But the owner may only have shut down cleanly, or have been missing
+ * when this process started. Such an owner may still be forwarding, or may return. In that case, step 1 is delayed by
+ * {@link Replication#ABSENCE}. If the owner returns, the remaining steps are cancelled.
  */
 final class OrphanedFlows {
 

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
  *     buckets, and the peer requests the buckets whose checksums differ from its own.
  * </ul>
  *
- * <p>A new stream starts in HELLO_SENT if the send queue is full, if a flow event was lost, or if the peer requests a
- * restart.
+ * <p>The stream restarts from HELLO_SENT in three cases: the send queue is full, a flow event was lost, or the peer
+ * requests a restart.
  *
  * <p>Flow events are also sent during a scan, so the peer may receive a flow from both the scan and an event. The scan
  * and the events share one ordered queue, so outdated data from the scan never overwrites a later event.
@@ -27,7 +27,7 @@ final class OutgoingStream {
     /** The limit for queued and unacknowledged bytes. It is enough for ten seconds at 10,000 events per second. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
-    /** A flow table scan pauses while this many frames are unacknowledged, so that it does not delay flow events. */
+    /** A flow table scan pauses while this many frames are unacknowledged. This keeps scans from delaying events. */
     private static final int WINDOW = 4;
 
     static final long LINGER_NANOS = 2_000_000;

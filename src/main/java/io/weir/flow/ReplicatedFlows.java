@@ -20,9 +20,9 @@ import java.util.function.Predicate;
  * Tracks the flows that one peer ({@code owner}) reports, and stores replicas of them in this node's kernel. The code
  * calls a replica a "shadow". Times are in nanoseconds.
  *
- * <p>This node and the peer may both forward the same flow. The node that no longer sees the flow's packets then gives
- * the flow up (see {@link #MARGIN}). If the peer closes a flow that this node still forwards, this node resends the
- * flow to the peer.
+ * <p>This node and the peer may both list the same flow as their own. The node that no longer sees the flow's packets
+ * then keeps only a replica (see {@link #MARGIN}). The peer may also report the end of a flow that this node still
+ * forwards. This node then sends the flow to the peer again.
  *
  * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table.
  * {@link #CAPACITY_FACTOR} limits the number of hashes.
@@ -30,9 +30,9 @@ import java.util.function.Predicate;
 final class ReplicatedFlows {
 
     /**
-     * Decides which node keeps a flow that both this node and the peer forward. This node gives the flow up if its own
-     * idle time for the flow exceeds the peer's by at least this margin. The nodes compare idle times in whole seconds,
-     * and repeat the comparison at growing intervals.
+     * Decides who keeps a flow if both this node and the peer forward it. This node gives the flow up if the flow has
+     * been idle here for at least this much longer than on the peer. The nodes compare idle times in whole seconds, and
+     * repeat the comparison at growing intervals.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
@@ -46,9 +46,9 @@ final class ReplicatedFlows {
     private static final int FREE_PART = 16;
 
     /**
-     * The number of flow hashes kept for one peer is at most this factor times the replica table's size. A peer with
-     * more flows counts as out of sync. This node requests the missing flows only after the number of hashes has fallen
-     * to 15/16 of the limit.
+     * Limits the number of flow hashes that are kept for one peer. The limit is the replica table's size times this
+     * factor. If the peer has more flows, it counts as out of sync. This node requests the missing flows once 1/16 of
+     * the limit is free again.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -169,8 +169,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks the peer to resend a flow, because the flow's replica may have been overwritten. That happens when another
-     * peer reports the same addresses and ports. Does nothing if {@code owner} has not reported the flow.
+     * Asks this peer to resend a flow, if this peer has reported it. The flow's replica may be lost: a flow from
+     * another peer overwrites the replica if both flows have the same addresses and ports.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -202,8 +202,8 @@ final class ReplicatedFlows {
      * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
      * not know which replicas the other nodes hold.
      *
-     * @param all whether all peers have sent all of their flows. If false, the cleanup is postponed until the replicas
-     *     have been unreported for DROP_NANOS
+     * @param all whether all peers have sent all of their flows. If false, the cleanup is postponed for up to
+     *     {@link #DROP_NANOS}
      */
     void drop(boolean all, long now) {
         if (!unreported || !all && now - unreportedSince < DROP_NANOS) {
@@ -228,7 +228,8 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // Another peer's replica may have been overwritten by this one. Ask the other peers to resend it.
+                    // This replica may have overwritten the replica of a flow from another peer. So ask the other peers
+                    // to resend any flow with these addresses and ports.
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -286,10 +287,12 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies a FIN or RST that {@link #apply} would miss. That method uses only the last change of each flow.
+     * Applies a FIN or RST that would otherwise be missed, because {@link #apply} uses only the last change of each
+     * flow in a batch.
      *
      * <p>For example, a batch reports a flow's FIN, and later (at {@code index}) the end of that flow. If this node
-     * forwards the flow too, it needs the FIN. Without it, the flow would stay open in this node's flow table.
+     * forwards the flow too, the FIN must still be applied. Otherwise the flow would stay open in this node's flow
+     * table.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -356,9 +359,9 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // Both this node and the peer still forward the flows in result.kept(). One of the two nodes should give up
-        // each flow and keep only a replica. Ask the peer to resend these flows later, so that the nodes decide again.
-        // The exception is a flow for which the peer cannot store a replica. The peer would never give that flow up.
+        // result.kept() lists the flows that both this node and the peer still forward. Only one node should forward
+        // each flow, and the other should keep a replica. So request these flows again later, to repeat the decision.
+        // Skip a flow if the peer cannot store a replica of it, because the peer would never give that flow up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -158,8 +158,8 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     }
 
     /**
-     * Counts the flows that this node withholds from a peer because the peer's Weir version is too old for them. The
-     * result is empty until this node has sent the peer the initial copy of its flows.
+     * Counts the flows that are not sent to a peer because the peer's Weir version does not support them. The result is
+     * empty until this node has finished its initial sync to that peer.
      */
     public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
         CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();

@@ -21,8 +21,8 @@ public interface Shadows {
      * <li>If the local entry is a replica, it is replaced, even if it belongs to another peer.
      * <li>If this node saw a packet of the flow in the last two seconds, or later than the peer did, this node keeps
      *     forwarding the flow.
-     * <li>If the peer reports the flow as open although it is closing here, this node keeps forwarding the flow. This
-     *     rule covers closing full NAT flows, and DSR flows that the client has closed.
+     * <li>If the flow is closing on this node but open on the peer, this node keeps forwarding the flow. This rule
+     *     applies to full NAT flows, and to DSR flows that the client has closed.
      * <li>Otherwise, the peer takes the flow over, and the local entry becomes a replica.
      * </ol>
      */
@@ -59,8 +59,8 @@ public interface Shadows {
     Set<NodeId> owners();
 
     /**
-     * Returns the id of the peer's flow table, from which the replicas came. The id is stored by {@link #noteTable},
-     * and survives a restart. Returns empty if no id was stored.
+     * Returns the id of the peer's own flow table, as stored by {@link #noteTable}, or empty if none was stored. The id
+     * tells which table the peer's replicas came from. It survives a restart.
      */
     OptionalLong table(NodeId owner);
 

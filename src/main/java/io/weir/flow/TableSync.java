@@ -4,9 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One scan of this node's flow table, which sends the flows to all peers that requested them before the scan began. The
- * scan runs at the speed of the slowest peer. A peer that accepts no data for five seconds is excluded. Each scan also
+ * One scan of this node's flow table. The scan sends the flows to every peer that requested them before it began, and
  * corrects the {@link OwnFlowIndex}.
+ *
+ * <p>The scan runs at the speed of the slowest peer. If a peer accepts no data for five seconds, the scan continues
+ * without that peer.
  */
 final class TableSync implements AutoCloseable {
 

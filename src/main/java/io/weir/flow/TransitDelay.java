@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Replication delays below this value may be ignored. A longer delay is added to the replicated flow's age, at the
-     * cost of copying the flow record. Ignoring a short delay is safe, because the data path compares ages with a
+     * Normally, the time that a flow spent in replication is added to the flow's age. That needs a copy of the flow
+     * record, so a delay below this value may be ignored. This is safe, because the data path compares ages with a
      * tolerance of 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;

@@ -41,7 +41,7 @@ final class VipMoves {
         this.shadows = shadows;
     }
 
-    /** Records this host's addresses that may be VIPs. An address that appeared or disappeared counts as a move. */
+    /** Updates the set of possible VIPs on this host. Each added or removed address is treated as a VIP that moved. */
     void update(Set<IpAddress> current, long now) {
         Set<IpAddress> before = addresses.orElse(current);
         addresses = Optional.of(current);
@@ -56,8 +56,8 @@ final class VipMoves {
     /** Records that the network has just started to route these addresses to this host. */
     void routed(Set<IpAddress> moved, long now) {
         gained.addAll(moved);
-        // If the old and the new node both saw a flow's last packets at about the same time, both keep the flow. Send
-        // probes, because the node that receives the reply then becomes the only owner.
+        // The old and the new node may both have kept a flow, if both saw its last packets at about the same time. So
+        // probe the flow's endpoints. The node that receives an endpoint's reply becomes the only owner.
         needsProbes = true;
         changedAt = now;
     }
@@ -78,7 +78,9 @@ final class VipMoves {
         }
     }
 
-    /** Whether to take over the flow. Closed flows are skipped, because otherwise both nodes would log them. */
+    /**
+     * Whether to take over the flow. A closed flow is not taken over, or both its old node and this node would log it.
+     */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

@@ -18,8 +18,8 @@ import java.util.Set;
 
 /**
  * Reports changes of directory entries (inotify(7)): an entry was created, removed or replaced, or a file was written
- * and closed. Unlike {@code java.nio}'s watch service, it does not report a file that is still being written. One
- * thread waits for changes; any thread may close.
+ * and closed. Unlike {@code java.nio}'s watch service, it does not report a file that is still being written. Only one
+ * thread may call {@link #await}, but any thread may call {@link #close}.
  */
 public final class FileChanges implements AutoCloseable {
 

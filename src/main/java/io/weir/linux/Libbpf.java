@@ -18,7 +18,7 @@ public final class Libbpf {
 
     public static final SymbolLookup SYMBOLS = LibbpfLibrary.load();
 
-    /** The buffer size for one libbpf message. Most messages are one line, but one can be a whole verifier log. */
+    /** The buffer size for one libbpf message. It is large because a message can be a whole BPF verifier log. */
     private static final int LINE_BYTES = 1 << 20;
 
     private static final int LEVEL_INFO = 1;

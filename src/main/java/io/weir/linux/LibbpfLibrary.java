@@ -6,7 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Finds libbpf: the packaged copy that the property {@code weir.libbpf} names, or else the system's library. */
+/**
+ * Finds libbpf. If the property {@code weir.libbpf} is set, it gives the path of the packaged copy. Otherwise the
+ * system's library is used.
+ */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class LibbpfLibrary {
 

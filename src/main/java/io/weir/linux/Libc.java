@@ -8,7 +8,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** The libc functions that are needed beside libbpf, with their constants (the same on x86-64 and arm64). */
+/** Wrappers for libc functions, and their constants. The constants are the same on x86-64 and arm64. */
 @SuppressWarnings("restricted") // mmap returns an address, which must be reinterpreted as memory
 public final class Libc {
 

@@ -35,8 +35,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
 
     private final List<T> elements;
     /**
-     * The attached values. Each kind of value has a default, and that default serves as the map key. For example,
-     * health check options are stored under the key {@code CheckOptions.NONE}.
+     * The values that are attached to this list. The key of a value is the default value of its kind. For example, the
+     * options of a health check are stored under the key {@code CheckOptions.NONE}.
      */
     private final Map<Object, Object> notes;
 
@@ -60,7 +60,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
-    /** Copies the extra values that are attached to {@code source} to a list of {@code elements}. */
+    /** Returns a list that has the given elements, and the same attached values as {@code source}. */
     static <T> List<T> withNotesOf(List<T> source, List<T> elements) {
         return source instanceof AnnotatedList<T> old
                 ? new AnnotatedList<>(List.copyOf(elements), old.notes)

@@ -20,8 +20,8 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     /**
-     * Returns the routes to the source NAT addresses. They are not a component of this record. Instead, they are
-     * attached to the list {@code vips}; see {@link AnnotatedList}.
+     * Returns the routes to the source NAT addresses. Adding a record component for these routes would break the public
+     * API. So they are stored as extra data inside the list {@code vips}; see {@link AnnotatedList}.
      */
     public List<Source> sources() {
         return AnnotatedList.note(vips, List.of());

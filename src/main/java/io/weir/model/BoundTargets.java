@@ -25,8 +25,8 @@ public final class BoundTargets {
      *
      * <ul>
      * <li>Two targets have the same address and port, but different interfaces.
-     * <li>Weir would miss a target's replies. This happens if {@code :reply-interfaces} is set but omits the target's
-     * interface, unless a listener uses that interface.
+     * <li>Weir would miss a target's replies. If {@code :reply-interfaces} is set, the target's interface must be in
+     * that list, or be the interface of a listener.
      * </ul>
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {

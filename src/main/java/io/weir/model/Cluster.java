@@ -145,9 +145,9 @@ public record Cluster(
     }
 
     /**
-     * Says whether the bind address is configured or detected. A new record component for this setting would break the
-     * public API. So the setting is attached to the unrelated list {@code seeds} instead. {@link AnnotatedList}
-     * explains how.
+     * Whether the bind address is configured or detected. This value is not a component of the record, because adding a
+     * component would break the public API. Instead, {@link AnnotatedList} attaches the value to the unrelated list
+     * {@code seeds}.
      */
     private enum Binding {
         AS_WRITTEN,
@@ -159,7 +159,10 @@ public record Cluster(
         return AnnotatedList.note(seeds, Binding.AS_WRITTEN) == Binding.AUTO;
     }
 
-    /** Returns a copy with the given bind address. If it is empty, the node detects the address from the seeds. */
+    /**
+     * Returns a copy with the given bind address. If {@code address} is empty, the node detects its bind address from
+     * the seeds.
+     */
     public Cluster withBindAddress(Optional<IpAddress> address) {
         Binding binding = address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN;
         return copy(

@@ -27,7 +27,7 @@ public sealed interface Contradiction {
     /** Two SNI routes have the same name. {@code first} is the index of the earlier one. */
     record SniNameTaken(int proxy, int route, int first, String hostname) implements Contradiction {}
 
-    /** No longer reported. This error meant that the weights did not sum to 100, but any sum is now valid. */
+    /** A group's weights do not add up to 100. Weir never reports this error, because any sum is valid. */
     record WrongSum(int proxy, GroupPlace group, int sum) implements Contradiction {}
 
     record TargetTwice(int proxy, GroupPlace group) implements Contradiction {}
@@ -39,7 +39,7 @@ public sealed interface Contradiction {
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
-            /** No longer reported. This error meant that a link-local target was not on its clients' interface. */
+            /** The target is not on its clients' interface. Weir never reports this error. */
             NEEDS_TC,
             /**
              * The target's interface is not in {@code :reply-interfaces}, so Weir would not see the target's replies.
@@ -63,7 +63,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** No longer reported. This error meant that a target had the address ::1, which all modes now support. */
+    /** A target has the address ::1. Weir never reports this error, because all modes support that address. */
     record Loopback(int proxy, Endpoint target) implements Contradiction {
 
         public String text() {

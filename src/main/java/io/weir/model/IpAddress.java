@@ -124,8 +124,8 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     /**
      * Formats an IPv4 address and a port. A negative port is omitted.
      *
-     * <p>The text is built backwards in an array. That is several times faster than string concatenation, unless the
-     * JVM's C2 compiler has optimized the code.
+     * <p>The text is built backwards in an array. That is several times faster than string concatenation in code that
+     * the JVM's optimizing compiler (C2) has not yet compiled.
      */
     private String dottedQuad(int port) {
         byte[] text = new byte["255.255.255.255:2147483647 ".length()];
@@ -136,7 +136,10 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return new String(text, start + 1, text.length - start - 1, StandardCharsets.ISO_8859_1);
     }
 
-    /** Writes a separator and a decimal number that end before {@code end}. Returns the separator's position. */
+    /**
+     * Writes the separator and then the decimal number into {@code text}. The last digit goes at index {@code end - 1}.
+     * Returns the index of the separator.
+     */
     private static int prepend(byte[] text, int end, char separator, int number) {
         int start = end;
         int rest = number;

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 /** Reads a secret key that is stored as one line in a file. */
 public final class KeyFile {
 
-    /** The size limit of {@link #read}. That method also reads TLS certificate chains, which are far smaller. */
+    /** The largest file that {@link #read} accepts. The limit leaves ample room even for a TLS certificate chain. */
     private static final int MAX_BYTES = 1 << 20;
 
     /** The error message for an unreadable key file. Callers put the file's name in front of it. */
@@ -43,7 +43,7 @@ public final class KeyFile {
         return isName ? file.toString() : "(its name is not shown: it could be the key itself)";
     }
 
-    /** Describes why a file cannot be read, without the file's name. */
+    /** Returns the reason why a file cannot be read. The caller adds the file's name. */
     public static String reason(Exception failed) {
         return switch (failed) {
             case NoSuchFileException _ -> "it does not exist";

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds proxy options that contradict each other, the settings or another proxy. The same rules apply to files, the
- * Java API and the admin API.
+ * Finds conflicts in a proxy's options. An option can conflict with another option, with the global settings or with
+ * another proxy. The same rules apply to configuration files, the Java API and the admin API.
  */
 public final class PoolRules {
     private final Settings settings;

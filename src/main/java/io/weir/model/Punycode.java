@@ -54,7 +54,10 @@ final class Punycode {
         return encoded.toString();
     }
 
-    /** Appends a variable-length integer (RFC 3492, section 3.3). A digit below its threshold ends the number. */
+    /**
+     * Appends a variable-length integer (RFC 3492, section 3.3). Each digit position has a threshold. Only the last
+     * digit is below its threshold, which marks the end of the number.
+     */
     private static void appendNumber(StringBuilder encoded, long number, int bias) {
         long rest = number;
         for (long place = BASE; ; place += BASE) {

@@ -156,7 +156,10 @@ public final class Rules {
         return listeners;
     }
 
-    /** @param known for each route, its index in the proxy's last valid configuration, or -1 if the route is new */
+    /**
+     * @param known {@code known[i]} is the index that route {@code i} had in the proxy's last valid configuration. It
+     *     is -1 for a new route
+     */
     private void sourceRoutes(int proxy, List<SourceRoute> routes, int[] known, Optional<Family> vip) {
         Set<Source> fresh = new HashSet<>();
         for (int i = 0; i < known.length; i++) {
@@ -192,7 +195,10 @@ public final class Rules {
         }
     }
 
-    /** @param known for each route, its index in the proxy's last valid configuration, or -1 if the route is new */
+    /**
+     * @param known {@code known[i]} is the index that route {@code i} had in the proxy's last valid configuration. It
+     *     is -1 for a new route
+     */
     private void sniRoutes(int proxy, List<SniRoute> routes, int[] known, Optional<Family> vip) {
         Map<String, Integer> hostnames = new HashMap<>();
         for (int i = 0; i < routes.size(); i++) {
@@ -256,7 +262,10 @@ public final class Rules {
         }
     }
 
-    /** Reports targets whose health check has no port. This can happen only in a proxy with several ports. */
+    /**
+     * Reports each target that cannot be checked, because neither the target nor its health check specifies a port.
+     * Only proxies that listen on several ports are examined, because only their targets may omit the port.
+     */
     private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;

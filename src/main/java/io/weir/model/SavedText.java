@@ -27,7 +27,7 @@ public final class SavedText {
             this.line = line;
         }
 
-        /** The line of the first invalid character, from 1. */
+        /** Returns the line number of the first invalid character. Line numbers start at 1. */
         public int line() {
             return line;
         }

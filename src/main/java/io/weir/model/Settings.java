@@ -148,10 +148,10 @@ public record Settings(
     }
 
     /**
-     * The settings that were added after the first release. They cannot be components of {@link Settings}, because new
-     * components would break users' code. A record cannot have other fields either. As a workaround, {@link
-     * AnnotatedList} attaches these settings to an existing list: the cluster's seeds. The settings have nothing to do
-     * with the seeds.
+     * The settings that were added after the first release. Adding them to {@link Settings} as record components would
+     * break users' code, and Java allows no other instance fields in a record. As a workaround, they are attached to a
+     * list that {@link Settings} already has; see {@link AnnotatedList}. That list is the cluster's seeds, which are
+     * otherwise unrelated to these settings.
      */
     private record Hidden(
             List<IpAddress> sourceAddresses,
@@ -186,7 +186,7 @@ public record Settings(
 
     /**
      * Returns the prefixes that contain the source NAT addresses of all nodes. Every node announces these prefixes by
-     * BGP. If a node fails, the targets' replies to its addresses therefore reach another node.
+     * BGP. So if node A fails, replies that targets send to A's source NAT addresses reach another node.
      */
     public List<Cidr> sourceNetworks() {
         return hidden().sourceNetworks();
@@ -195,7 +195,7 @@ public record Settings(
     /**
      * Returns a copy with new source networks.
      *
-     * @throws IllegalArgumentException if a prefix is not routable, too large, a single address, or listed twice
+     * @throws IllegalArgumentException if a prefix is unroutable, too large, a single address, or listed twice
      */
     public Settings withSourceNetworks(List<Cidr> networks) {
         SourceNetworks.check(networks);

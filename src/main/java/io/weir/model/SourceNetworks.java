@@ -17,8 +17,8 @@ public final class SourceNetworks {
     private SourceNetworks() {}
 
     /**
-     * Returns a warning if connections that use this source NAT address can break in a BGP cluster. To be safe, the
-     * address must belong to exactly one node, and routers must send its traffic to another node if that node fails.
+     * Returns a warning if connections that use this source NAT address can break in a BGP cluster. A safe address
+     * belongs to exactly one node. If that node fails, routers must send the address's traffic to another node.
      */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {

@@ -9,8 +9,8 @@ import java.util.Optional;
  */
 public record TargetName(String text) {
     /**
-     * Parses the text. A bare IP address is normalized. Returns empty if the text is invalid, or if it is an IP address
-     * with a port, which {@link #address} parses.
+     * Parses the text. A bare IP address is normalized. Returns empty if the text is invalid. Also returns empty for an
+     * IP address with a port; use {@link #address} for that.
      */
     public static Optional<TargetName> of(String text) {
         try {

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * The options of one target in a {@link Group}.
  *
- * @param name a name for operators, 1 to 64 of {@code [A-Za-z0-9._-]}
+ * @param name a name for operators; it has 1 to 64 characters from {@code [A-Za-z0-9._-]}
  * @param backup whether the target is used only while too few regular targets are available
  * @param maxConnections the target's connection limit, counted over all proxies of this node; 0 for no limit
  */

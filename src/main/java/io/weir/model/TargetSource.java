@@ -85,7 +85,8 @@ public record TargetSource(Kind kind, String location) {
     /**
      * Encodes this source as a destination, so that a {@link Group} can list the source like a single target.
      *
-     * @param refresh the time between two lookups of the SRV records, and of the host names that the source lists
+     * @param refresh the interval between DNS lookups. It applies to SRV records and to any host names that the source
+     *     lists
      */
     public Destination.Named destination(Duration refresh) {
         return new Destination.Named(text(), 0, refresh);

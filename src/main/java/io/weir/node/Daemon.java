@@ -168,8 +168,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Requests a reload if the configuration file was edited during startup. Ignores edits of the files that hold allow
-     * and deny lists, which show up as a changed checksum.
+     * Requests a reload if the configuration file was edited during startup. A changed checksum does not count as an
+     * edit: it only means that the file of an allow or deny list has changed.
      */
     private void reloadIfChanged(ConfigSource from) {
         try {

@@ -142,7 +142,8 @@ public final class Node implements AutoCloseable {
         this.pins = pins;
         this.resources = resources;
 
-        // 1. Choose the configuration: the stored revision if revisions are enabled, otherwise the local one.
+        // 1. Remove stale runtime files, and choose the configuration. Use the stored revision if revisions are
+        // enabled. Otherwise use the local configuration.
         ReadyFile.removeUnlessAttached(own.settings().pinPath());
         if (!pins.isAdopted() || !own.settings().revisions()) {
             RuntimeFile.RUNNING_REVISION.of(own.settings().pinPath()).remove();
@@ -231,8 +232,8 @@ public final class Node implements AutoCloseable {
         clusterService.ifPresent(cluster -> {
             cluster.watchMembers(scheduler, dataplane, engine::announce);
             cluster.start(engine, probes);
-            // Add the cluster service a second time, because resources are closed in reverse order. The node must leave
-            // the cluster before the components of steps 2 to 4 are closed.
+            // At shutdown, the node must leave the cluster before the components of steps 2 to 4 are closed. Resources
+            // are closed in reverse order, so add the cluster service again here to close it earlier.
             resources.add(cluster, ClusterService::close);
         });
 

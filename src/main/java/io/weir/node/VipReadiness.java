@@ -34,16 +34,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether this node may hold the VIPs. Also implements standby, in which the node hands its VIPs to a peer.
- * keepalived reads the decision from the {@link ReadyFile}, and BIRD gets it from the {@link Announcer}. In a
- * cloud, the {@link AddressHook} follows keepalived's decision.
+ *
+ * <p>keepalived learns from the {@link ReadyFile} whether the node is ready, and BIRD learns it from the
+ * {@link Announcer}. In a cloud, the {@link AddressHook} follows keepalived's choice of the VRRP master.
  */
 final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
     /**
-     * The timeout for entering standby. It gives a peer that has just started time to synchronize. It also gives
-     * keepalived time to check this node's readiness three times.
+     * The timeout for entering standby. It is long enough for a newly started peer to synchronize. It is also long
+     * enough for keepalived to check this node's readiness three times.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -264,7 +265,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return last;
     }
 
-    /** Stops updating the readiness state. This host gives up its VIPs only if it is configured to detach on stop. */
+    /**
+     * Stops updating the readiness state. This host normally keeps its VIPs after Weir stops. It gives them up only if
+     * Weir is configured to detach the data path on stop.
+     */
     @Override
     public void close() {
         scheduler.close();

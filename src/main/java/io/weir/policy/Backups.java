@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 /**
  * Decides which backup targets of a group get traffic.
  *
- * <p>Primary targets have the best rank, and backups the second best. If fewer than {@code minTargets} primaries are
- * available, the next rank that has an available target gets traffic too.
+ * <p>Targets are ranked: primary targets come first, then backups. If fewer than {@code minTargets} primaries are
+ * available, the next rank gets traffic too. A rank with no available target is skipped.
  *
  * <p>With {@code :failback false}, a target that has failed and been replaced drops in rank. The full order is then:
  * primaries, backups, replaced primaries, replaced backups.
@@ -29,8 +29,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. An unhealthy target still counts as available if only a peer reports the
-         * failure, or if its first check is pending. Such weak evidence must not activate a backup, because with
+         * Whether the target is available. Weak evidence of a failure is ignored: either only a peer reports the
+         * failure, or the target's first check is still pending. Weak evidence must not activate a backup, because with
          * {@code :failback false} the traffic would never switch back.
          */
         private boolean canServe() {

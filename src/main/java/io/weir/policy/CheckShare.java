@@ -9,8 +9,9 @@ import java.util.stream.Collectors;
 
 /**
  * Distributes health checks among the nodes by rendezvous hashing (Thaler and Ravishankar 1998). For each target, the
- * nodes are ranked by a hash of node and target, and the top nodes run the check. Nodes with the same member list agree
- * on the result without messages. Each node gets an equal share. When a node leaves, only its checks move.
+ * nodes are ranked by a hash of node and target, and the top nodes run the check. Nodes with the same member list
+ * compute the same ranking, so they need no messages to agree. Each node gets an equal share. When a node leaves, only
+ * its checks move.
  */
 public final class CheckShare {
 

@@ -78,8 +78,8 @@ public sealed interface Drain {
         /**
          * A new count of the target's remaining connections.
          *
-         * @param connections the proxy's established and half-open connections on all nodes, counted after the weight
-         *     became 0
+         * @param connections the established and half-open connections from this proxy to the target, summed over all
+         *     nodes. They are counted after the target's weight has become 0
          * @param uncounted peers that have not reported yet; the drain cannot complete without them
          */
         record Counted(long connections, Set<NodeId> uncounted) implements Event {

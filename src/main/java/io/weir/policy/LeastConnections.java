@@ -11,8 +11,8 @@ import java.util.TreeMap;
  * <p>Each target's weight is multiplied by a factor, called its level. The level of a busy target falls, and the level
  * of an idle target rises.
  *
- * <p>The levels settle for any connection lifetime, but the balance is not exact. If one target's connections last k
- * times as long as the others, it ends up with ∛k times as many.
+ * <p>The levels settle for any connection lifetime, but the balance is not exact. Suppose that connections to target A
+ * last k times as long as connections to target B. Then A ends up with ∛k times as many connections as B.
  *
  * @param levels the targets' levels at the last update
  */

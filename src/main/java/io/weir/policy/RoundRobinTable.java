@@ -10,12 +10,15 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Builds the round-robin table. Each target gets slots in proportion to its weight, and they are evenly spaced. */
+/**
+ * Builds the round-robin table. Each target gets slots in proportion to its weight. A target's slots are spread evenly
+ * over the table.
+ */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. The data path lists the table's targets in a separate map (see
-     * {@code bpf/select/members.h}). That list gets one entry for every 16 slots of the table. A target needs two
-     * entries, for its index and its weight. So the table must have 32 slots per target.
+     * The minimum number of table slots per target. Each table comes with a list of its targets, which needs 2 entries
+     * per target: the index and the weight. The list has room for only 1 entry per 16 table slots (see
+     * {@code bpf/select/members.h}). So each target needs 2 * 16 = 32 slots.
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 

@@ -32,9 +32,9 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false if the result is only provisional. Any node whose own check fails then reports the target as
-     *     unhealthy again. For example, a node that stops checking the target sets this to false, to withdraw its
-     *     "unhealthy" result.
+     * @param upheld false for a provisional "healthy" result. A node sends one, for example, when it stops checking a
+     *     target that it had reported as unhealthy. If another node's check of the target is failing, that node
+     *     responds by sending its "unhealthy" result again.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {

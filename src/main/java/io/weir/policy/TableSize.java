@@ -50,9 +50,14 @@ public final class TableSize {
     }
 
     /**
-     * Returns the smallest of the {@link #SIZES} that gives every target at least 100 slots. The result is at least
-     * 4,099. It is at most 655,373, or {@link #LARGEST_FOR_MANY} for a group with more than {@link #MANY_TARGETS}
-     * targets. At that maximum, a target may get fewer than 100 slots.
+     * Returns the smallest of the {@link #SIZES} that gives every target at least 100 slots, within these limits:
+     *
+     * <ul>
+     * <li>The minimum size is 4,099.
+     * <li>The maximum size is 655,373. With more than 64 targets, it is 262,147.
+     * </ul>
+     *
+     * <p>At the maximum size, a target may get fewer than 100 slots.
      */
     private static int best(int[] weights) {
         long total = 0;

@@ -4,7 +4,7 @@ package io.weir.policy;
  * The effect of an event on a state machine.
  *
  * @param state the state after the event
- * @param why a human-readable reason for the change or refusal; empty if nothing changed
+ * @param why a human-readable reason for the change or refusal; empty if the outcome is {@code STAYED}
  */
 public record Transition<S>(Outcome outcome, S state, String why) {
 

@@ -7,9 +7,9 @@ import java.util.OptionalLong;
  *
  * @param since when the circuit became half-open
  * @param firstShare the initial fraction of the target's weight, above 0 and up to 1
- * @param seen how many trial connections have started, concluded and failed so far
- * @param filledAt when the last allowed trial connection started; empty before that
- * @param passedAt when enough trial connections had succeeded; empty before that
+ * @param seen the counts of the trial connections so far, and of their results
+ * @param filledAt when the number of trial connections reached its limit; empty until then
+ * @param passedAt when the number of successful trial connections became sufficient; empty until then
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 

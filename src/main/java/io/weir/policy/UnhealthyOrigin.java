@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Tells why a target counts as unhealthy although this node's own checks do not say so. Such a target gets new
- * connections only if its group has no healthy target left.
+ * Tells whether a target is only presumed unhealthy, and why. A target is presumed unhealthy if it counts as unhealthy
+ * although this node's own checks do not say so. Such a target gets new connections only if its group has no healthy
+ * target left.
  */
 public enum UnhealthyOrigin {
     /** The target's status, healthy or unhealthy, is not in doubt. */
@@ -19,8 +20,8 @@ public enum UnhealthyOrigin {
     /**
      * Puts targets that are only presumed unhealthy back into service, if their group has no healthy target.
      *
-     * <p>The first choice is the targets that only a peer reports as failed ({@link #REPORTED}). The second choice is
-     * the targets that have not been checked yet ({@link #UNCHECKED}).
+     * <p>First, this method readmits the targets that only a peer reports as failed ({@link #REPORTED}). If the group
+     * still has no healthy target, it readmits the targets that have not been checked yet ({@link #UNCHECKED}).
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
      * @param whenNoTarget with {@link WhenNoTarget#REJECT}, unchecked targets are never used. An unchecked target may

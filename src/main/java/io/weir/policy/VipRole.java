@@ -4,10 +4,11 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * This node's role in one VRRP instance, as reported by keepalived.
+ * This node's role in one VRRP instance, as reported by keepalived. The table shows the new role for each current role
+ * (row) and each state that keepalived reports (column).
  *
  * <pre>
- * from \ report MASTER    BACKUP    FAULT    STOP
+ * current role  MASTER    BACKUP    FAULT    STOP
  * (nothing)     Master    Backup    Fault    Stopped
  * Master        stays     Backup    Fault    Stopped
  * Backup        Master    stays     Fault    Stopped
@@ -28,10 +29,10 @@ public sealed interface VipRole {
     /** The peer has the VIPs, and this node is ready to take over. */
     record Backup(long since) implements VipRole {}
 
-    /** This node cannot take the VIPs: an interface is down, or it is not ready. */
+    /** This node cannot take the VIPs, because the node is not ready or one of its interfaces is down. */
     record Fault(long since) implements VipRole {}
 
-    /** keepalived was stopped, or the instance was taken out of its configuration. */
+    /** keepalived was stopped, or this VRRP instance was removed from keepalived's configuration. */
     record Stopped(long since) implements VipRole {}
 
     /** The states that keepalived reports. */

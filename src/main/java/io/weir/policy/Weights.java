@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** Computes the share of new connections for each target of a group, with the reason. */
+/** Computes each target's share of a group's new connections, and explains why the target gets that share. */
 public final class Weights {
 
     /** Fractional weights are scaled to add up to this value, which is precise enough for Maglev and fits in an int. */

@@ -37,7 +37,7 @@ final class DnsCacheFile {
     SortedMap<String, List<IpAddress>> read() {
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         try {
-            // Reading does not fail on invalid UTF-8. Only the line with the invalid bytes is skipped below.
+            // Invalid UTF-8 does not make read() fail. The loop below skips the affected line and keeps the others.
             String text = file.read().orElse("");
             int damaged = 0;
             for (String line : (Iterable<String>) text.lines()::iterator) {

@@ -19,7 +19,7 @@ public interface DsrCheckRouter {
      * Makes the data path deliver the next connection from local port {@code ownPort} to {@code target}. The
      * connection's packets keep the listener's VIP as their destination.
      *
-     * @throws IOException if this host cannot check that VIP
+     * @throws IOException if, for example, this host has no suitable source address for the check
      */
     void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException;
 }

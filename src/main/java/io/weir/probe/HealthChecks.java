@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 public final class HealthChecks implements AutoCloseable {
 
     /**
-     * The timeout for the second attempt that {@link #explain} makes after a failed check in direct server return mode.
-     * The check is addressed to the VIP, and the second attempt to the target's real address.
+     * In direct server return mode, a check is addressed to the VIP. If that check fails, {@link #explain} tries the
+     * target's real address. This is the timeout for that second attempt.
      */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 

@@ -30,15 +30,18 @@ import org.slf4j.LoggerFactory;
  * each check runs on its own virtual thread.
  *
  * <p>Detecting a failed target takes at most {@code interval × unhealthy-threshold + timeout}. Two checks of one target
- * never overlap. So if the timeout exceeds the interval, the effective interval is the timeout, rounded up to whole
- * intervals.
+ * never overlap. So a timeout that exceeds the interval can delay the next check. For example, with an interval of 2 s
+ * and a timeout of 5 s, a silent target is checked about every 6 s.
  */
 public final class HealthProber implements AutoCloseable {
 
     /** Receives check results. Calls are never concurrent, are in order for each target, and must not block. */
     public interface Sink {
 
-        /** Called after every check, even if the check could not run. Precedes any call of {@link #changed}. */
+        /**
+         * Called after every check, even if the check could not run. If the check changes the target's status,
+         * {@link #changed} is called afterwards.
+         */
         void result(ProxyTarget target, CheckResult result);
 
         /** Called when a target gets its first status, and whenever its status changes. */
@@ -135,8 +138,8 @@ public final class HealthProber implements AutoCloseable {
      * unless its interval has changed.
      *
      * @param remembered targets that are not checked now, but whose status is kept in case they are added again
-     * @param known returns a new target's initial status, for example its status before a restart. A target that starts
-     *     as healthy or unhealthy changes its status only after the usual number of consecutive check results
+     * @param known returns the initial status of a new target, for example its status before a restart. If that status
+     *     is healthy or unhealthy, the usual thresholds apply to changing it
      */
     public void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {

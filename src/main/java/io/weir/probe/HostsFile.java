@@ -23,7 +23,10 @@ import java.util.stream.Stream;
  */
 final class HostsFile {
 
-    /** A file newer than this is not cached, because another change could leave its timestamp the same. */
+    /**
+     * The file is not cached until this much time has passed since its last change. A second change within that time
+     * might not update the file's timestamp.
+     */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;

@@ -120,7 +120,7 @@ final class HttpHead {
         }
     }
 
-    /** Returns the offset of the next line feed, and reads from the stream until one arrives. */
+    /** Returns the offset of the next line feed. If the buffer has none yet, reads more bytes from the stream. */
     private int lineEnd(int from) throws IOException {
         int at = from;
         while (true) {

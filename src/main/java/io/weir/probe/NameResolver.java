@@ -11,7 +11,10 @@ public interface NameResolver {
     /** Looks up both address families. The future never fails, and completes within seconds. */
     CompletableFuture<Answer> resolve(String host);
 
-    /** Looks up SRV records. The future never fails, and completes within seconds. */
+    /**
+     * Looks up SRV records. The future completes within seconds, and never with an exception. A failed lookup returns
+     * {@link ServiceAnswer.Failed}.
+     */
     default CompletableFuture<ServiceAnswer> services(String name) {
         return CompletableFuture.completedFuture(new ServiceAnswer.Failed("this resolver has no SRV records"));
     }
@@ -32,7 +35,7 @@ public interface NameResolver {
      */
     record Answer(Result v4, Result v6, boolean isWhole) {
 
-        /** Creates an answer from a DNS server, which may contain only some of the addresses. */
+        /** Creates an answer that may be incomplete, as any answer from a DNS server may be. */
         public Answer(Result v4, Result v6) {
             this(v4, v6, false);
         }

@@ -8,8 +8,8 @@ import java.util.Optional;
 /**
  * The DNS state of a host name.
  *
- * @param addresses the addresses in use, sorted. They come from the last successful lookup, possibly by an earlier
- *     process. An older address may stay in use until two consecutive answers have omitted it
+ * @param addresses the addresses in use, sorted. They come from the last successful lookup, which may have happened
+ *     before a restart. An address may stay in use until it is missing from two DNS answers in a row
  * @param lastSuccess the time of this process's last successful lookup
  * @param lastError why the last lookup failed; empty if it succeeded
  * @param refused the unusable addresses in the last answer, each with the reason

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resolves host names immediately, and then at their refresh interval, plus or minus 10 %. The TTL of DNS records is
- * ignored. If a lookup fails or finds no address, the old addresses stay in use. With a cache file, the last addresses
- * are also known after a restart.
+ * Resolves each host name immediately, and then again at its refresh interval, with a little random jitter. The TTL of
+ * DNS records is ignored. If a lookup fails or finds no address, the old addresses stay in use. With a cache file, the
+ * last addresses are also known after a restart.
  */
 public final class NameWatch implements AutoCloseable {
 
@@ -52,8 +52,8 @@ public final class NameWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
 
     /**
-     * Each DNS refresh runs early or late by up to 5 % of the interval. So the time between two refreshes varies by up
-     * to 10 %.
+     * The maximum random shift of a DNS refresh, as a fraction of the interval. One refresh may run 5 % early and the
+     * next 5 % late, so the time between them can be 10 % off.
      */
     private static final double JITTER = 0.05;
 

@@ -35,7 +35,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     /**
      * Creates the check for one address of a configured target.
      *
-     * @param defaults the check's settings if the target has no health check of its own
+     * @param defaults the default health check, which is used if the target has none of its own
      */
     public static Probe of(Target target, Endpoint address, HealthCheck defaults) {
         Optional<String> name = target.destination() instanceof Destination.Named named
@@ -46,8 +46,9 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy of this check that connects to the target in the same way as the proxy's traffic. The copy sends
-     * the proxy's PROXY protocol header. With direct server return, it connects to the VIP.
+     * Returns a copy of this check that remembers the proxy. The copy connects to the target in the same way as the
+     * proxy's traffic; see {@link #way}. It sends the proxy's PROXY protocol header. With direct server return, it
+     * connects to the VIP.
      *
      * <p>This applies only if the check uses a port that the proxy forwards to. A check on any other port probably
      * tests a different service, so it makes a plain connection to the target's address.

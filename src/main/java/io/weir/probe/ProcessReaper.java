@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** The delay before a cleanup. Each cleanup scans /proc, so one scan covers all programs that end meanwhile. */
+    /** The delay before a cleanup. The delay lets one scan of /proc cover all programs that end in the meantime. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */

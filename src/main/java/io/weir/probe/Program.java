@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** Runs a program from the setting {@code :commands}, with no shell, no input and no inherited environment. */
+/** Runs a program that {@code :commands} defines. It gets no shell, no input and no inherited environment. */
 public final class Program {
     private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     private static final String RUN_VARIABLE = "WEIR_RUN";
@@ -92,8 +92,8 @@ public final class Program {
                     .daemon()
                     .start(() -> read(process.getInputStream(), line, hasLine));
             hasEnded = awaitEnd(process, timeout, isCancelled);
-            // Wait only briefly for the first line. It may never end, because a hanging program or its child can keep
-            // the pipe open.
+            // Wait only briefly for the first line of output. The line may never be completed, because a hanging
+            // program or its child can keep the pipe open.
             hasLine.completeOnTimeout(false, OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
             return new Outcome(

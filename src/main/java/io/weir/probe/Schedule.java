@@ -108,8 +108,9 @@ final class Schedule<K> {
     }
 
     /**
-     * Schedules a task's next run, and skips any missed runs. {@code entry.regular} is the time of the run without
-     * jitter. It is advanced by whole intervals, until even the earliest possible jitter leaves the run in the future.
+     * Schedules a task's next run, and skips any missed runs. {@code entry.regular} is the time of the run before
+     * jitter is added. Jitter can make a run earlier, but must not move it into the past. So {@code entry.regular}
+     * advances by whole intervals until it is more than the maximum jitter ahead of {@code now}.
      */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;

@@ -10,7 +10,7 @@ public sealed interface ServiceAnswer {
     /** A complete answer. The list is empty if the SRV target is ".", which means that the service is absent. */
     record Found(List<Service> services) implements ServiceAnswer {}
 
-    /** No server answered completely, or the name has no SRV records. */
+    /** The lookup failed: no DNS server sent a complete answer, or the name has no SRV records. */
     record Failed(String why) implements ServiceAnswer {}
 
     /**

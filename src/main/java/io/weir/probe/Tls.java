@@ -17,8 +17,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS handshake of a check. If certificates are verified, the JDK's trusted authorities apply; otherwise any
- * certificate is accepted.
+ * Performs the TLS handshake of a health check. With {@code :verify-tls}, the certificate must come from an authority
+ * that the JDK trusts. Without that option, any certificate is accepted.
  */
 final class Tls {
 

@@ -112,8 +112,8 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     /**
-     * Whether log lines were dropped recently. This method also detects new drops. The writer's thread cannot be relied
-     * on for that, because an unresponsive disk may block it.
+     * Whether log lines were dropped recently. This method checks the count of dropped lines itself, because the
+     * writer's thread may be blocked by an unresponsive disk.
      */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = subscription.lost();
@@ -228,7 +228,7 @@ final class AccessLogWriter implements AutoCloseable {
         subscription.close();
         failedOnes.close();
         stop.countDown(); // stop the writer with a latch, because an interrupt would close the file in mid-line
-        // Finish only if the writer's thread has ended. After an interrupted wait, it may still be using the file.
+        // If the wait is interrupted, leave the file alone, because the writer's thread may still be using it.
         if (Interrupts.await(thread::join)) {
             finish();
             file.close();
@@ -255,7 +255,7 @@ final class AccessLogWriter implements AutoCloseable {
     /**
      * Reports the lines that could not be written to the access log.
      *
-     * @param lines the number of lines lost since the process started, even if the log settings have changed since
+     * @param lines the number of lines lost since the process started. Changing the log settings does not reset it
      * @param reason why lines are being lost now, with the file's path and what to do. Present while the file cannot be
      *     written, and for a minute after the buffer overflowed.
      */

@@ -6,7 +6,7 @@ import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.util.Optional;
 
-/** Selects connections that match all given criteria. A target without a port matches all ports of its address. */
+/** Selects the connections that match all given criteria. If {@code target} has no port, any port matches. */
 public record ConnectionFilter(
         Optional<String> proxy,
         Optional<Endpoint> target,
@@ -27,7 +27,7 @@ public record ConnectionFilter(
                         || entry.target().isPresent() && isAt(entry.target().get(), flow));
     }
 
-    /** Whether the connection's target matches the filter's target, which may omit the port to match all ports. */
+    /** Whether the connection's target matches the filter's target. A filter without a port matches any port. */
     private boolean isAt(Endpoint found, Flow flow) {
         Endpoint wanted = target.orElseThrow();
         return wanted.hasPort()

@@ -100,7 +100,7 @@ public final class FailureLog implements AutoCloseable {
     /** Reads the failed connections that the data path has recorded. */
     public interface FailureSource {
 
-        /** Passes each connection that has failed since the last call to {@code reader}. Not thread-safe. */
+        /** Calls {@code reader} for each connection that has failed since the previous read. Not thread-safe. */
         void read(Consumer<FailedConnection> reader);
 
         /** The number of failures that were counted but not recorded, because too many came in one second. */

@@ -10,7 +10,10 @@ import java.util.Optional;
 /** Reports that a connection was established or has ended. */
 public sealed interface FlowEvent {
 
-    /** When the connection was established or, for a closed connection, the time of its last packet. */
+    /**
+     * For {@link Opened}, this is when the connection was established. For {@link Closed}, this is the time of the
+     * connection's last packet.
+     */
     Instant time();
 
     Connection connection();
@@ -59,8 +62,8 @@ public sealed interface FlowEvent {
     }
 
     /**
-     * The connection ended. The event occurs when the data path removes the flow's entry, normally when the entry times
-     * out after the last packet.
+     * The connection ended. This event is sent when the data path removes the flow from the flow table. Normally, that
+     * happens only after a timeout, which starts at the flow's last packet.
      *
      * @param duration the time from establishment to the last packet, with the precision of the kernel's clock (1 to 10
      *     ms). If the connection ended without a FIN or RST, the precision is one second

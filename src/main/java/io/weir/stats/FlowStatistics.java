@@ -23,7 +23,10 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, latencies::add, observer);
     }
 
-    /** Starts reading events. Set up the proxy names and the access log first, as events may already be waiting. */
+    /**
+     * Starts reading events. Events that are already queued are handled at once, so set up the proxy names and the
+     * access log before this call.
+     */
     public void start() {
         stream.start();
         failures.start();

@@ -93,7 +93,9 @@ public final class FlowStream implements AutoCloseable {
         return ends.subscribe(capacity);
     }
 
-    /** Subscribes to the data path's requests to send TCP probes to a connection's client and target. */
+    /**
+     * Subscribes to probe requests. Each one asks user space to send TCP probes to a connection's client and target.
+     */
     public Subscription<ProbeRequest> subscribeToProbes(int capacity) {
         return probes.subscribe(capacity);
     }

@@ -10,8 +10,8 @@ public final class Histogram {
 
     private final List<Duration> bounds;
     /**
-     * One counter per bucket, then two more elements. The first of the two counts the values above the last bound. The
-     * second is the sum of all values, in nanoseconds.
+     * One counter per bucket, then a counter for the values above the last bound. The final element is the sum of all
+     * values, in nanoseconds.
      */
     private final AtomicLongArray counts;
 

@@ -14,8 +14,8 @@ public interface TrackedFlows {
      * A flow, with the proxy ID and the target index that the data path uses for it.
      *
      * @param flow the flow; it has packet and byte counts if they were requested and statistics are enabled
-     * @param silent whether the flow's idle timeout has passed. Connection listings omit such flows. An open TCP
-     *     connection never counts as silent, however long it has been idle
+     * @param silent true if the flow has exceeded its idle timeout and is not an open TCP connection. Connection
+     *     listings omit silent flows
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 

@@ -26,7 +26,7 @@ class ComparisonTest {
     }
 
     @Test
-    void a_measurement_gets_no_ratio_if_only_one_of_the_compared_git_revisions_has_it() throws IOException {
+    void no_ratio_is_printed_for_a_measurement_that_is_missing_from_one_run() throws IOException {
         assertThat(Comparison.lines(List.of(run("SYN", 90)), List.of(run("ACK", 100))))
                 .containsExactly("  not in every run    packets: SYN, weir (ns)");
     }

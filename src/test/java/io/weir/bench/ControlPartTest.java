@@ -42,7 +42,8 @@ class ControlPartTest {
 
     @Test
     void a_failure_of_the_baseline_aborts_the_comparison_only_if_the_baseline_is_a_release() throws Exception {
-        // The baseline is the version to compare with. If it is an unreleased commit, a failure only adds a note.
+        // The baseline is the Weir version to compare with. If the baseline is an unreleased commit and its benchmark
+        // fails, the report just gets a note.
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

@@ -50,7 +50,7 @@ public final class Fabric implements AutoCloseable {
     private final Wires wires = new Wires();
     private final Map<Integer, Membership> nodes = new LinkedHashMap<>();
 
-    /** An extra address of one node, if {@link #layVip} added one. All nodes use it as a seed to join the cluster. */
+    /** The simulated VIP, which nodes use as a seed to join the cluster. Empty until {@link #layVip} is called. */
     private Optional<Seed> vip = Optional.empty();
 
     public Fabric(int size) throws IOException {

@@ -33,7 +33,7 @@ class JoiningAddressesTest {
     }
 
     @Test
-    void the_join_timeout_of_an_address_restarts_after_a_refused_connection() {
+    void the_join_timeout_restarts_after_an_address_refuses_a_connection() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> true, TIMEOUT)).isEmpty();
         assertThat(search.joining(_ -> false, TIMEOUT + 1)).containsExactly(SEED);
@@ -41,7 +41,8 @@ class JoiningAddressesTest {
 
     @Test
     void a_host_name_does_not_count_as_joining_if_it_belongs_to_a_member() {
-        // An alias maps the host name to the member's address. The result must hold even after that alias expires.
+        // The node learns that the host name SEED belongs to the member PEER, and stores this as an alias. SEED must
+        // not count as joining, even after the alias has expired.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();

@@ -38,8 +38,8 @@ class MembershipTest {
     private static final Keyring OTHER_KEYS = Keyring.parse("keys", "02".repeat(32));
 
     /**
-     * How long a test waits for a node to give up on a seed. After the join timeout, a node gives up on every seed
-     * anyway, so a longer wait would prove nothing.
+     * How long a test waits for a node to give up on a seed. This must be shorter than the join timeout. At that
+     * timeout, a node gives up on every seed anyway, so the test would always pass.
      */
     private static final Duration BEFORE_JOIN_TIMEOUT = PeerSearch.JOIN_TIMEOUT.minusSeconds(5);
 
@@ -73,7 +73,7 @@ class MembershipTest {
 
     @Test
     void a_node_does_not_wait_for_seeds_that_it_cannot_join() throws IOException {
-        // The first seed has other keys, the second is stopped, and the third is unreachable.
+        // The first seed uses a different cluster key, the second is stopped, and the third is unreachable.
         try (Fabric fabric = new Fabric(2);
                 ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 // Two connections fill the backlog, so the kernel drops further SYNs.
@@ -168,7 +168,8 @@ class MembershipTest {
 
     /**
      * A configured seed address may lead to a member that is already connected under another address. A node keeps only
-     * one connection per member. If the node kept dialing both addresses, each new connection would replace the other.
+     * one connection per member. If the node kept dialing both addresses, each new connection would replace the
+     * previous one.
      */
     @Test
     void nodes_stop_dialing_a_second_address_of_a_connected_member() throws IOException {

@@ -170,7 +170,7 @@ class SharedFactsTest {
 
     @Test
     void a_passing_local_check_overrides_a_failure_that_a_peer_reported() {
-        // The reported failure also stops applying when the reporting peer dies.
+        // The peer lb-1 reports the failure. At the end, lb-1 is killed, and the other nodes use the target again.
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
         healthIs(0, Status.UNHEALTHY, "connection refused");

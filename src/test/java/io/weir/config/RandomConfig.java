@@ -101,8 +101,8 @@ final class RandomConfig {
                 .with(ProxyOption.ON_IDLE, pick(OnIdle.values()))
                 .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
-                // Allow local clients only if the proxy has a VIP. Otherwise two proxies could claim the same loopback
-                // port.
+                // Allow local clients only if the proxy has a VIP. Two proxies without a VIP could conflict, because
+                // both could claim the same port on the loopback interface.
                 .with(ProxyOption.LOCAL_CLIENTS, vip && random.nextBoolean())
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))

@@ -174,7 +174,7 @@ class TargetFileTest {
     /** In these targets, "srv" and "file" are host names. They do not mean an SRV record or a target file. */
     @ParameterizedTest
     @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
-    void a_host_and_port_is_not_mistaken_for_a_discovery_source(String target) {
+    void a_host_named_srv_or_file_is_not_mistaken_for_a_discovery_source(String target) {
         assertThat(TargetSource.parse(target)).isEmpty();
     }
 

@@ -138,7 +138,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void the_first_nat_listener_enables_ip_forwarding_even_after_a_restart() throws Exception {
+    void adding_a_nat_listener_after_a_restart_enables_ip_forwarding() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 dataplane.apply(new Write.Attach(

@@ -85,7 +85,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void in_kernel_configuration_is_empty_after_all_entries_are_removed() throws Exception {
+    void the_configuration_in_the_kernel_is_empty_after_all_entries_are_removed() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 Image empty = dataplane.read();
@@ -105,7 +105,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void stale_connection_counters_are_eventually_deleted() throws Exception {
-        // The cleanup runs after 256 target removals. It also runs when a target's index is reused.
+        // Stale counters are deleted after 256 targets have been removed, and when a target's index is reused.
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -161,7 +161,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void direct_access_to_a_host_stays_blocked_until_its_last_target_is_removed() throws Exception {
+    void direct_access_to_an_address_is_blocked_while_any_target_uses_that_address() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

@@ -50,7 +50,7 @@ class PinPathTest {
     }
 
     @Test
-    void a_data_path_can_be_attached_through_a_symlink_and_detached_by_its_real_path() throws Exception {
+    void detaching_by_the_real_pin_path_works_after_attaching_through_a_symlink() throws Exception {
         Settings settings = Settings.DEFAULT.withPinPath(alias).withMaxConnections(1000);
         List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
             try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
@@ -87,7 +87,7 @@ class PinPathTest {
     }
 
     @Test
-    void path_that_does_not_exist_yet_is_canonicalized() {
+    void a_pin_path_is_canonicalized_even_if_it_does_not_exist_yet() {
         assertThat(Pins.canonical(alias.resolve("later/../below"))).isEqualTo(pins.resolve("below"));
         assertThat(Pins.canonical(Path.of("/sys/fs/bpf/x/y"))).isEqualTo(Path.of("/sys/fs/bpf/x/y"));
     }

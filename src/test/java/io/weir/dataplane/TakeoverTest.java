@@ -145,8 +145,8 @@ class TakeoverTest extends TakeoverFixture {
                     source.read(events::add, 100);
                 }
                 if (change == Change.ABI) {
-                    // Do not expect an end event for the connection that endAfter() opened at step COPIED. That event
-                    // went to the old version's maps, which this test does not read.
+                    // endAfter() opened and closed this connection before the switch to the new maps. Its end event
+                    // went to the old version's maps, which this test does not read. So do not expect that event.
                     conversations.remove(4);
                 }
                 assertThat(events)

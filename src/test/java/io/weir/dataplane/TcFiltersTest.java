@@ -29,7 +29,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests attaching the data path with clsact filters. Kernels without TCX need them. They cannot be pinned. */
+/**
+ * Tests attaching the data path with clsact filters, which are needed on kernels without TCX. Unlike TCX links, these
+ * filters cannot be pinned.
+ */
 @LabTest
 class TcFiltersTest {
 

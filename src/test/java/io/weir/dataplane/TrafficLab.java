@@ -85,7 +85,7 @@ final class TrafficLab {
         return configure(reopen(settings), mode, vip, target);
     }
 
-    /** Adds one proxy and one target to a data path, and attaches it to the interfaces "front" and "back". */
+    /** Adds one proxy and one target to the data path. Attaches the data path to the interfaces "front" and "back". */
     static KernelDataplane configure(KernelDataplane dataplane, XdpMode mode, String vip, String target) {
         IpAddress.Family family = IpAddress.parse(vip).family();
         Image.Slice slice = new Image.Slice(8, 2);

@@ -37,8 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                // The data path has a filter that skips packets to addresses other than VIPs. Adding a listener for any
-                // address erases this filter, so the restarted node must rebuild it. The filter is also missing after
+                // The data path has a filter that skips packets to addresses other than VIPs. Adding a wildcard
+                // listener erases this filter, so the restarted node must rebuild it. The filter is also missing after
                 // an upgrade from Weir's first release.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));

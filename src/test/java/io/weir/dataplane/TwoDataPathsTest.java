@@ -87,7 +87,7 @@ class TwoDataPathsTest {
 
     @ParameterizedTest
     @EnumSource(TcHook.Kind.class)
-    void attaching_fails_and_names_the_owner_if_another_data_path_uses_the_interface(TcHook.Kind kind)
+    void attaching_to_an_occupied_interface_fails_with_an_error_that_names_the_other_data_path(TcHook.Kind kind)
             throws Exception {
         attach(0, "front0", kind);
         inside("lb", () -> {

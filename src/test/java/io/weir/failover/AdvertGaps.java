@@ -17,7 +17,7 @@ final class AdvertGaps {
     private static final Pattern ADVERT = Pattern.compile(
             "(?<second>\\d+)\\.(?<micro>\\d{6}) (?<device>\\S+) +(?<way>\\S+) +IP (?<sender>\\S+) > 224\\.0\\.0\\.18: VRRP.*");
 
-    /** A VRRP backup sends no adverts. A gap longer than this means that the sender was a backup, and is ignored. */
+    /** Gaps longer than this are ignored. They mean that the sender was a VRRP backup, which sends no adverts. */
     private static final Duration ABSENCE = Duration.ofSeconds(2);
 
     private final Map<String, Instant> last = new HashMap<>();

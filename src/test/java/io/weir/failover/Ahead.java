@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the command lines of the test client and server. Both stand in for separate hosts, so other processes must not
- * delay them. They run at a raised priority, which only keepalived exceeds. Each gets its own JVM, because a JVM pause
- * stops all threads.
+ * Builds the command lines of the test client and the test server. These programs simulate separate hosts, so other
+ * processes must not delay them. They therefore run at a raised priority; only keepalived has a higher one. Each
+ * program gets its own JVM, because a JVM pause stops all threads.
  */
 final class Ahead {
 

@@ -68,9 +68,9 @@ public final class CheckingClient implements AutoCloseable {
     }
 
     /**
-     * Lets the traffic run for the time {@code watch}. Then sends a request over each idle connection, and returns the
-     * results.
+     * Lets the traffic run for a while. Then sends a request over each idle connection, and returns the results.
      *
+     * @param watch how long to let the traffic run
      * @param timeout how long to wait for the answers; later answers count as missing
      */
     public Outcome survey(Duration watch, Duration timeout) {

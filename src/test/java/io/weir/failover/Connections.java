@@ -119,9 +119,11 @@ public final class Connections {
     }
 
     /**
-     * Opens new connections. Short-lived connections are opened one timer tick late, so that the process does not run
-     * out of file descriptors. The reason is that a tick may close thousands of sockets, and Java frees their
-     * descriptors only at the next {@code select()}.
+     * Opens new connections.
+     *
+     * <p>One timer tick may close thousands of sockets, but Java frees their file descriptors only at the next
+     * {@code select()}. To avoid running out of descriptors, this method opens each short-lived connection one tick
+     * late.
      *
      * @param last the time of the previous tick
      */

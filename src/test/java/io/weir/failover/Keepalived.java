@@ -13,8 +13,8 @@ import java.util.Optional;
 /**
  * Runs keepalived on one host, using the example configuration with this host's paths.
  *
- * <p>There are examples for only two hosts, so a third host uses the second host's example. It gets its own name and a
- * much lower priority, so that the two backups never take over at the same time.
+ * <p>There are examples for only two hosts, so a third host uses the second host's example. The third host gets its own
+ * name and a much lower priority, so that the two backups never take over at the same time.
  */
 public final class Keepalived implements AutoCloseable {
 
@@ -133,7 +133,7 @@ public final class Keepalived implements AutoCloseable {
                 .orElse(List.of());
     }
 
-    /** Waits until keepalived's log since its last start contains the given text. */
+    /** Waits until keepalived has logged the given text. Lines from before its last start do not count. */
     public void await(String words) {
         daemon.orElseThrow().await(line -> line.contains(words));
     }

@@ -10,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Metronome {
 
-    /** A wakeup is reported if it is later than this many nanoseconds. */
+    /** A wakeup is reported as late if its delay exceeds this many nanoseconds. */
     private static final long LATE = TimeUnit.MILLISECONDS.toNanos(5);
 
     private static final long BEAT = TimeUnit.MILLISECONDS.toNanos(10);

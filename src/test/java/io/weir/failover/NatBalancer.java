@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 
 /**
  * The load balancer that Weir is compared with. nftables chooses a backend by a hash and translates the addresses.
- * conntrackd replicates the connections to the other host in its reliable FTFW mode. That host activates them when
- * keepalived moves the VIPs.
+ * conntrackd, in its reliable FTFW mode, replicates the connections to the backup host. When keepalived moves the VIPs
+ * to the backup host, conntrackd inserts the replicated connections into that host's kernel.
  */
 public final class NatBalancer implements Balancer {
 

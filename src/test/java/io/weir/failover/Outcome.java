@@ -23,8 +23,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
         /**
-         * The newest connections. They were opened at most 0.1 s before the measurement started, or between that start
-         * and the failover.
+         * Connections opened in the period from 0.1 s before the start of the measurement until the failover.
          */
         YOUNGEST
     }

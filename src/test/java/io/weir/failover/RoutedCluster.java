@@ -218,7 +218,10 @@ public final class RoutedCluster implements AutoCloseable {
                         .toArray(String[]::new));
     }
 
-    /** Runs {@code weir doctor} on a node. It needs a separate process, to use the node's own state directory. */
+    /**
+     * Runs {@code weir doctor} on a node. The command runs in a separate process, because it finds the node's state
+     * directory through an environment variable.
+     */
     public String doctor(Place place) {
         return rack.in(
                 place.role(),

@@ -174,7 +174,10 @@ final class Talk {
         longest = 0;
     }
 
-    /** Whether the connection is open but stalled: data is overdue, or no answer has come after {@code since}. */
+    /**
+     * Whether the connection is open but stalled. It is stalled if data is overdue. A connection that sends requests is
+     * also stalled if its last answer is not newer than the time {@code since}.
+     */
     boolean isBehind(long since, long now) {
         if (ended) {
             return false;

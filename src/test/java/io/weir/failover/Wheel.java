@@ -21,7 +21,7 @@ final class Wheel {
         }
     }
 
-    /** Schedules work for a time within the next 40 s. The work receives the current time. */
+    /** Schedules {@code work} to run at {@code time}, at most 40 s from now. The work receives the current time. */
     void at(long time, LongConsumer work) {
         long due = Math.clamp(time / TICK, tick + 1, tick + SLOTS - 1);
         slots.get((int) (due % SLOTS)).add(work);
@@ -39,7 +39,10 @@ final class Wheel {
         }
     }
 
-    /** Returns the milliseconds until the next work is due, capped at {@code longest} (rounded up to a tick). */
+    /**
+     * Returns the milliseconds until the next work is due, but at most {@code longest}. The result is then rounded up
+     * to a whole number of ticks.
+     */
     long pauseUntilWork(long longest) {
         int ticks = 1;
         while (ticks * pause() < longest

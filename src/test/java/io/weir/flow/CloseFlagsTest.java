@@ -83,11 +83,11 @@ class CloseFlagsTest {
     }
 
     /**
-     * The peer may have forwarded a connection's FINs, which this node then never saw. One round of TCP probes finds
-     * such closed connections.
+     * A connection's FINs may have gone through the peer, so this node may not know that the connection has closed. The
+     * node finds such connections with one round of TCP probes.
      */
     @Test
-    void a_node_probes_its_connections_when_a_restarted_peer_is_back_in_sync() {
+    void a_node_sends_tcp_probes_when_a_restarted_peer_is_back_in_sync() {
         nodes.carry(owner, 1);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);

@@ -56,7 +56,7 @@ class CrossFamilyFlowsTest {
     private final SideBySide nodes = new SideBySide();
 
     @Test
-    void a_replication_frame_encodes_the_nat_source_in_the_targets_address_family() {
+    void a_replicated_nat_source_is_encoded_in_the_address_family_of_the_target() {
         assertFrame(TO_V4, "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
         assertFrame(TO_V6, "07" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
     }
@@ -124,7 +124,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void the_end_of_a_cross_family_flow_is_not_sent_to_a_peer_that_does_not_support_such_flows() {
+    void an_older_peer_is_not_told_when_a_cross_family_flow_ends() {
         SideBySide.Node owner = nodes.add("lb-1");
         nodes.withoutCrossFamily.add(new NodeId("lb-2"));
         nodes.add("lb-2"); // the test fails if lb-2 is sent a frame of a version that it does not support

@@ -171,7 +171,8 @@ class FlowExchangeTest {
             assertThat(two.exchange.isInSync()).isTrue();
             one.close(1);
         }
-        // Of the two damaged frames, only the first is malformed. The empty frame simulates a lost frame.
+        // The loop above sent a malformed frame and an empty frame. The empty frame simulates a lost frame, so it is
+        // not counted as malformed.
         assertThat(nodes.status(two).malformed()).isEqualTo(1);
     }
 
@@ -214,7 +215,7 @@ class FlowExchangeTest {
         assertThat(nodes.status(one).unprotected()).isZero();
     }
 
-    /** The peer still gets all flows when it resumes. */
+    /** Also checks that a stalled peer gets all flows once it accepts data again. */
     @Test
     void the_send_queue_for_a_stalled_peer_is_bounded() {
         nodes.run(Duration.ofSeconds(1));

@@ -150,8 +150,9 @@ class FlowFrameTest {
         assertThatThrownBy(() -> FlowFrameReader.read(bytes)).hasMessage("the header of SILENCE is not zero");
     }
 
+    /** Released versions of Weir limit a frame to 64 KiB. */
     @Test
-    void a_full_replication_frame_stays_within_the_64_KiB_limit_of_released_versions() {
+    void a_full_replication_frame_is_at_most_64_KiB() {
         ChangesWriter writer = new ChangesWriter();
         int flows = 0;
         while (writer.add(true, Flows.numbered(flows))) {

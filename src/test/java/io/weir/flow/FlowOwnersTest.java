@@ -129,8 +129,8 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_whose_flow_times_out_gets_a_replica_from_the_peer_that_still_forwards_it() {
-        // Node two still forwards the flow when it times out on node one.
+    void a_flow_that_times_out_on_one_node_is_replicated_back_from_its_peer() {
+        // The flow times out on node one, while node two is still forwarding its packets.
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);
@@ -192,7 +192,7 @@ class FlowOwnersTest {
         nodes.start(two, true);
         nodes.run(Duration.ofSeconds(1));
         assertThat(nodes.status(two).peers().get(one.id).shadows()).isEqualTo(100);
-        assertThat(two.tables.own).isEmpty(); // node two waits, in case node one is also restarting
+        assertThat(two.tables.own).isEmpty(); // no takeover yet, because node one may only be restarting
 
         nodes.run(Duration.ofSeconds(30));
         assertThat(two.tables.own).hasSize(100);
@@ -246,7 +246,8 @@ class FlowOwnersTest {
 
     @Test
     void flows_survive_if_their_owner_reboots_while_its_peer_restarts() {
-        // The reboot empties the tables of node one. Node two keeps its replicas, and takes the flows over.
+        // Node one reboots, which empties its tables. Node two only restarts its process, so it keeps its replicas and
+        // takes the flows over.
         nodes.carry(one, 100);
         nodes.kill(two);
         nodes.kill(one);

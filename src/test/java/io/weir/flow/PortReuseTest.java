@@ -8,8 +8,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests source port reuse. While a node is offline, its client opens a second connection with the same 5-tuple. When
- * the node returns, it reports the stale first connection to its peers.
+ * Tests a client that reuses its source port. The client's first connection goes through node A. While A is offline,
+ * the client opens a second connection with the same 5-tuple through node B. When A returns, it reports the stale first
+ * connection to its peers.
  */
 class PortReuseTest {
 
@@ -21,8 +22,13 @@ class PortReuseTest {
     private final SideBySide.Node other = nodes.add("lb-3");
 
     /**
-     * Opens two connections with the same 5-tuple: first one on lb-3, and then, while lb-3 is offline, one on lb-2.
-     * Finally lb-2 goes offline and lb-3 returns, with the first connection still in its flow table. Returns lb-2.
+     * Opens two connections with the same 5-tuple, and returns the node lb-2. The steps are:
+     *
+     * <ol>
+     *   <li>The first connection opens on lb-3. Then lb-3 goes offline.
+     *   <li>The second connection opens on lb-2. Then lb-2 goes offline.
+     *   <li>lb-3 comes back, with the first connection still in its flow table.
+     * </ol>
      */
     private SideBySide.Node openLater() {
         other.open(1, EARLIER);

@@ -21,9 +21,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Simulates clients that talk to servers through the nodes of a cluster. There are two kinds of routing. As with a
- * floating address, all packets can go to one node. As with ECMP routers, packets can be spread over the nodes. The
- * routing changes when {@link #reroute} is called, and when a node stops forwarding.
+ * Simulates clients that talk to servers through the nodes of a cluster. There are two kinds of routing. One sends all
+ * packets to a single node, like a floating address. The other spreads the packets over the nodes, like ECMP routers.
+ * The routing changes when {@link #reroute} is called, and when a node stops forwarding.
  */
 final class Site {
 
@@ -197,7 +197,10 @@ final class Site {
         });
     }
 
-    /** Opens connections at random times in this period, each with some packets and pauses. */
+    /**
+     * Opens connections at random times within the next {@code withinMs}. Each connection sends some packets, with
+     * pauses between them.
+     */
     void clients(int count, int withinMs) {
         for (int i = 0; i < count; i++) {
             int port = 1_000 + i;

@@ -77,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_older_node_needs_no_resync_after_a_peer_replaces_one_of_its_flows_with_an_sni_flow() {
+    void an_older_node_needs_no_resync_after_an_sni_flow_replaces_its_own_flow() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);
@@ -94,8 +94,8 @@ class SplicedFlowsTest {
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
         // The flow's sequence offset has changed from 7 to 8. Node "one" has missed the change, because the test
-        // discards its flow events. The reconnect below makes node "one" rescan its flow table and find the change. Its
-        // checksum then differs from that of node "two", and the mismatch triggers the repair.
+        // discards its flow events. The next line reconnects "one" to a third node. That makes "one" rescan its flow
+        // table and find the change. The checksums of "one" and "two" then differ, which triggers the repair.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

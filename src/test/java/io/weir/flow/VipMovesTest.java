@@ -72,9 +72,10 @@ class VipMovesTest {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // The backup has now taken over both flows. But the network still sends their packets, including the replies to
-        // the TCP probes, to the old master. Flow 0's packet arrives just after the takeover, so both nodes own flow 0.
-        // Flow 1's packet arrives 4 s later, so the old master takes flow 1 back.
+        // The backup has now taken over both flows, but the network still sends their packets to the old master. The
+        // old master has probed both idle flows, so it receives a reply for each. The reply for flow 0 arrives just
+        // after the takeover, so both nodes own flow 0. The reply for flow 1 arrives 4 s later, so the old master takes
+        // flow 1 back.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

@@ -114,7 +114,8 @@ class BadStartTest {
     }
 
     @Test
-    void weir_run_reports_bpf_pins_of_another_program_and_does_not_remove_them() throws IOException {
+    void weir_run_fails_if_the_pin_path_holds_pins_of_another_program() throws IOException {
+        // The error must name the other program's pin, and Weir must not remove that pin.
         Files.createDirectories(weir.pins());
         Path foreign = weir.pins().resolve("somebodys");
         Run.command(

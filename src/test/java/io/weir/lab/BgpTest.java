@@ -56,7 +56,7 @@ class BgpTest {
     /** The connections use full NAT. One node goes on standby and returns, and then the other node loses power. */
     @Test
     @Order(1)
-    void connections_survive_the_loss_of_a_node_if_bgp_routes_their_NAT_source_addresses() throws Exception {
+    void connections_survive_a_node_failure_if_NAT_source_addresses_are_announced_by_bgp() throws Exception {
         RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
         pair = cluster;
         try (CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
@@ -124,9 +124,10 @@ class BgpTest {
         return cluster;
     }
 
+    /** This test also checks that BGP routes stay announced when the Weir process is killed. */
     @Test
     @Order(2)
-    void standby_and_target_failure_withdraw_bgp_routes_but_killing_weir_does_not() throws Exception {
+    void a_node_withdraws_bgp_routes_when_on_standby_or_without_healthy_targets() throws Exception {
         try (RoutedCluster cluster = pairInDirectReturn();
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(cluster.weir(ONE, "status"))
@@ -243,10 +244,13 @@ class BgpTest {
         }
     }
 
-    /** Also checks that all connections survive route changes while the node is alive. */
+    /**
+     * Each node uses its own host address as the NAT source. First, node THREE joins and node ONE goes on standby. All
+     * connections survive these route changes. Then node ONE loses power.
+     */
     @Test
     @Tag("slow")
-    void a_dying_node_breaks_only_connections_that_use_its_own_address_for_NAT() throws Exception {
+    void a_node_failure_breaks_only_connections_whose_NAT_source_is_the_failed_node() throws Exception {
         try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = serverSockets(cluster)
@@ -265,8 +269,8 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // The connections that use the address of node ONE are lost. The variable "ofOne" is their number.
-                    // It may also include a few health checks, so allow a small difference.
+                    // "ofOne" counts the connections that use the address of node ONE. These connections are lost.
+                    // The count may include a few health checks, so allow a small difference.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
@@ -276,7 +280,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void dsr_connections_survive_a_standby_even_if_the_peer_has_different_targets() throws Exception {
+    void dsr_connections_survive_a_failover_to_a_peer_that_has_different_targets() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that the circuit breaker takes a server out of use when connections to it fail, without health checks. */
+/** Tests that the circuit breaker stops using a server if connections to it fail. No health checks are involved. */
 abstract class CircuitCases {
 
     /** How a server fails. */

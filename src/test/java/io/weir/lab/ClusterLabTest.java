@@ -181,7 +181,7 @@ class ClusterLabTest {
 
     @Test
     @Order(2)
-    void a_drain_started_on_one_node_starts_and_ends_on_both() {
+    void starting_or_cancelling_a_drain_on_one_node_affects_both_nodes() {
         String target = SERVER + ":8080";
         drain(1, target);
         Await.until("the other drains too", () -> drained(2, target));

@@ -78,7 +78,10 @@ record Console(Host host) {
                 .toList();
     }
 
-    /** Returns the failure counts of the proxies that match a pattern, as "proxy target failure count". */
+    /**
+     * Returns the failure counts of the proxies whose names match a regex. Each string has four fields, separated by
+     * spaces: the proxy, the target, the kind of failure and the number of connections.
+     */
     List<String> failures(String proxies) {
         return get("traffic")
                 .path("failures")

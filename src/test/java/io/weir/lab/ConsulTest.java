@@ -101,8 +101,9 @@ class ConsulTest {
     }
 
     /**
-     * A DNS forwarder limits UDP answers to 512 bytes. Consul's answer has only three records, so it fits. Only the
-     * truncation (TC) flag, which Consul sets with "enable_truncate", tells Weir that the answer is incomplete.
+     * Consul puts only three of the five instances into its UDP answer. That answer is below the DNS forwarder's limit
+     * of 512 bytes, so the forwarder does not truncate it. Weir can tell that the answer is incomplete only because
+     * Consul itself sets the truncation (TC) flag ("enable_truncate").
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {

@@ -76,8 +76,8 @@ final class ControlSite implements AutoCloseable {
 
     /**
      * Reloads the running node with a new proxy {@code web}, so that tests can share the node. The listener and the
-     * servers get unused ports. They are therefore unaffected by the flows, counters, drains and health states of
-     * earlier tests. Closing the returned object closes the whole site.
+     * servers get ports that no earlier test has used. So the flows, counters, drains and health states of earlier
+     * tests do not affect the new proxy. Closing the returned object closes the whole site.
      */
     ControlSite withNewService(int servers, String proxy, String settings) {
         ControlSite next = new ControlSite(site, weir, 100 * ++services);

@@ -107,7 +107,10 @@ abstract class CrossFamilyCases {
                 """.formatted(port, addresses, Office.NEAR.v4(), SERVED, keys);
     }
 
-    /** Opens a TCP connection and a UDP flow. Returns the server's name and the source address that it saw for each. */
+    /**
+     * Opens a TCP connection and a UDP flow, and returns one result for each. A result holds the name of the server
+     * that answered, and the source address that this server saw.
+     */
     private List<Seen> seen(String vip, int port) throws IOException {
         try (Conversation tcp = Conversation.tcp(office.client, vip, port);
                 Conversation udp = Conversation.udp(office.client, vip, port)) {
@@ -132,7 +135,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void without_a_vip_ipv6_clients_reach_ipv4_targets_only_with_the_cross_family_option() throws IOException {
+    void a_listener_without_a_vip_translates_ipv6_to_ipv4_only_if_cross_family_is_set() throws IOException {
         assertThat(seen(Office.BALANCER.v6(), CROSSING))
                 .extracting(Seen::server)
                 .containsOnly("near");

@@ -60,7 +60,7 @@ abstract class DashboardCases {
         }
         JsonNode proxy = control.console().get("traffic").path("proxies").path(0);
         assertThat(proxy.path("opened").asLong()).isEqualTo(5);
-        // The counters include the headers of packets, and the server echoes each request.
+        // The clients sent 5 x 20,000 bytes, and the servers echoed them. The counters also include packet headers.
         assertThat(proxy.path("volume").path("bytes-to-target").asLong()).isBetween(100_000L, 199_000L);
         assertThat(proxy.path("volume").path("bytes-to-client").asLong()).isBetween(100_000L, 199_000L);
 

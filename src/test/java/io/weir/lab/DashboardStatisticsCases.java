@@ -79,7 +79,7 @@ abstract class DashboardStatisticsCases {
     }
 
     @Test
-    void totals_count_a_shared_target_once_and_ignore_the_filter() {
+    void totals_count_a_shared_target_once_and_do_not_change_during_a_search() {
         count("web", "10.0.0.1:80", 1);
         count("web", "10.0.0.2:80", 2);
         count("web", "10.0.0.3:80", 4);

@@ -221,7 +221,7 @@ class DiagnosisTest extends ExplainCases {
 
     @Test
     @Order(11)
-    void a_silent_target_behind_sni_or_proxy_protocol_is_a_problem_until_a_connection_succeeds() throws IOException {
+    void sni_and_proxy_protocol_proxies_are_reported_as_failing_until_their_target_answers() throws IOException {
         Host server = site.serverHost(1);
         Tenant.start(server, "web1", 101);
         server.run("nft 'table inet mute { chain in { type filter hook input priority 0; tcp dport 101 drop; }; }'");

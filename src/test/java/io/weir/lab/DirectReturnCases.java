@@ -110,7 +110,7 @@ abstract class DirectReturnCases {
         office.far.ip("addr flush to " + Site.VIP_V4 + "/32");
     }
 
-    /** Returns the commands that prepare a server, without the systemd unit. */
+    /** Returns the server setup script that {@code weir backend} prints. The systemd unit at its end is cut off. */
     private String backendScript(String proxy) {
         String file = office.lab.file("weir.edn").toString();
         String script = String.join(

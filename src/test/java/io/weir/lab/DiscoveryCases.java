@@ -32,7 +32,7 @@ abstract class DiscoveryCases {
     }
 
     @Test
-    void srv_records_define_weighted_targets_that_survive_a_restart_during_a_dns_outage() throws IOException {
+    void targets_from_srv_records_survive_a_restart_during_a_dns_outage() throws IOException {
         dns(Stream.of(srv(1, 8080, 10, 7), srv(2, 8080, 20, 5), srv(3, 8080, 30, 5)));
         node.serve(node.config(SRV));
         assertThat(control.console().weights()).containsExactly(7, 0, 0);

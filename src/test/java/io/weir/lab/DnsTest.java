@@ -36,8 +36,9 @@ class DnsTest {
             2001:db8::1 web.site.test
             """ + MANY;
 
+    /** Covers a search domain, an alias, the hosts file, and an answer so large that it needs TCP. */
     @Test
-    void name_resolution_supports_search_domains_aliases_the_hosts_file_and_large_answers_over_tcp() {
+    void each_kind_of_host_name_resolves_to_its_addresses() {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Dnsmasq.serve(node, RECORDS);

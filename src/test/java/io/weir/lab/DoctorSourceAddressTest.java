@@ -148,8 +148,9 @@ class DoctorSourceAddressTest {
         Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
     }
 
+    /** The routed addresses file lists the addresses that the network routes to this host. */
     @Test
-    void a_source_address_is_not_tested_without_a_valid_file_of_routed_addresses() throws IOException {
+    void doctor_skips_a_source_address_if_the_routed_addresses_file_is_missing_or_invalid() throws IOException {
         reject("ip saddr " + SOURCE);
         // A node with an :address-hook would overwrite the file of routed addresses, which this test writes itself.
         // So the node runs without a hook, and only the doctor's copy of the configuration has one.

@@ -109,8 +109,9 @@ abstract class DrainCases {
         return own;
     }
 
+    /** If the timeout expires first, the command fails. */
     @Test
-    void drain_with_the_wait_option_returns_when_the_last_connection_ends_or_on_timeout() throws Exception {
+    void the_wait_option_makes_the_drain_command_block_until_the_last_connection_ends() throws Exception {
         ControlSite control = shared.withNewService(2, "", ":drain-check-interval-ms 100");
         String target = control.target(2).toString();
         Conversation kept = control.open();

@@ -94,8 +94,8 @@ class FaultTest {
             site.pullFront();
             long before = answered.get();
             site.plugFront();
-            // Add the VIP only after the data path is attached. Otherwise the host's own TCP stack would reset
-            // established connections.
+            // Add the VIP only after the data path is attached. Otherwise the packets of established connections would
+            // reach the host's own TCP stack, which would reset these connections.
             Await.until("it is attached", () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
             site.addressFront();
 

@@ -107,7 +107,7 @@ abstract class FragmentationCases {
 
     @ParameterizedTest
     @EnumSource
-    void tcp_without_df_is_fragmented_and_the_senders_path_mtu_is_unchanged(Direction direction) throws Exception {
+    void fragmenting_tcp_segments_without_df_does_not_lower_the_path_mtu(Direction direction) throws Exception {
         Host client = client(direction);
         long fragmented = office.weir.verdict("fragmented");
         try (Visit visit = client.withoutDontFragment(() -> Visit.open(client, Site.VIP_V4, direction.bulkPort()))) {
@@ -140,7 +140,7 @@ abstract class FragmentationCases {
     /** Runs last, because tracing switches packets to a slower code path, which other tests must not use. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void the_trace_of_a_fragmented_reply_omits_the_addresses_after_nat() throws IOException {
+    void the_trace_of_a_fragmented_reply_omits_the_translated_addresses() throws IOException {
         int port = Direction.TO_THE_CLIENT.port;
         try (Datagrams udp = narrow.withoutDontFragment(() -> Datagrams.open(narrow, Site.VIP_V4, port))) {
             Program trace = office.weir.trace("--proxy", "p" + port);

@@ -85,15 +85,15 @@ abstract class FullNatCases {
     }
 
     @Test
-    void a_target_behind_a_router_sees_the_host_address_or_the_configured_source_address() throws IOException {
+    void a_target_behind_a_router_sees_the_host_address_unless_a_source_address_is_configured() throws IOException {
         assertSeen(office.client, TO_FAR, "far", Office.BALANCER);
         assertSeen(office.client, BY_SPARE, "far", Office.SPARE);
     }
 
-    /** A server that runs directly on the load balancer's host, outside a container, sees the client's address. */
     @Test
     void a_container_sees_its_gateway_as_the_source_address() throws IOException {
         assertSeen(office.client, TO_CONTAINER, "container", Office.CONTAINERS_GATEWAY);
+        // In contrast, a server that runs directly on the load balancer's host sees the client's address.
         assertSeen(office.client, TO_THIS_HOST, "lb", Office.CLIENT);
     }
 

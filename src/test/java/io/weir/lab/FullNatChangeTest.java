@@ -53,7 +53,8 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void full_nat_supports_port_ranges_and_source_routes_and_draining_and_rate_limits() throws IOException {
+    void full_nat_works_together_with_other_features() throws IOException {
+        // The features are port ranges, source routes, draining and rate limits.
         try (Office office = new Office(XdpMode.TC)) {
             List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
             office.run("""

@@ -28,9 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that Weir, with an imported HAProxy or nginx configuration, behaves like the original program. The first lines
- * of each test file give the expected servers for twelve connections, first with all servers up and then after the
- * server {@code a} has died:
+ * Tests that Weir, with an imported HAProxy, nginx or keepalived configuration, behaves like the original program. The
+ * first lines of each test file give the expected servers for twelve connections, first with all servers up and then
+ * after the server {@code a} has died:
  *
  * <pre>ask PORT [udp] [direct] [from LAST-BYTE] [name SERVER-NAME] => a:8 b:4 => b:12</pre>
  *
@@ -59,8 +59,9 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("files")
-    void the_original_program_and_weir_give_the_same_answers_before_and_after_a_server_dies(String name)
+    void weir_selects_the_same_servers_as_the_program_whose_configuration_it_imported(String name)
             throws Exception {
+        // The servers are compared twice: before and after one server dies.
         Path file = FILES.resolve(name);
         answers(file, office -> original(office, file));
         answers(file, office -> {

@@ -13,7 +13,10 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The kernel's ids of the pinned maps and links of a data path, and of all programs that use one of the maps. */
+/**
+ * The kernel's ids for a data path's BPF objects: its pinned maps, its pinned links, and all programs that use any of
+ * these maps.
+ */
 record KernelIds(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
 
     private static final ObjectMapper JSON = new ObjectMapper();

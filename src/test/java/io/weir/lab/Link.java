@@ -42,8 +42,8 @@ public record Link(Host host, String device, Host other, String otherDevice) {
     }
 
     /**
-     * Attaches an XDP_PASS program to {@code device}. Without an XDP program, a veth cannot receive the frames that its
-     * peer sends by XDP_TX. Frames sent by XDP_REDIRECT need only GRO.
+     * Attaches an XDP_PASS program to {@code device}. A veth can receive XDP_TX frames from its peer only if it has an
+     * XDP program of its own. To receive XDP_REDIRECT frames, it needs only GRO.
      */
     public Link takesFramesOfXdpTx() {
         Path program = host.lab().file("pass.o");

@@ -40,8 +40,9 @@ class LocalClientsTest {
     private static DetachCheck detach;
 
     /**
-     * The source port of the next UDP client. Each client gets a new port. With a reused port, two flows could reach
-     * the same target through different listeners, and Weir would refuse the second flow.
+     * The source port of the next UDP client. Each client gets a new port. Otherwise two clients with the same port
+     * could reach one target through different listeners. Their flows would collide at the target, so Weir would refuse
+     * the second flow.
      */
     private static int nextUdpPort = 40_000;
 
@@ -56,8 +57,8 @@ class LocalClientsTest {
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
-        // Do not configure a loopback target yet. Weir changes sysctls for such a target, and those changes could hide
-        // bugs from the tests that need no loopback target.
+        // Do not configure a loopback target yet. Weir changes sysctls for such a target. The first tests must run
+        // without those changes, because the changes could hide bugs.
         node = office.run(
                 everywhere(80, Office.FAR.both(), FULL)
                         + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")
@@ -127,7 +128,7 @@ class LocalClientsTest {
 
     @Test
     @Order(7)
-    void a_local_target_serves_clients_of_the_other_ip_version_without_a_source_address_setting() throws IOException {
+    void cross_family_connections_to_a_local_target_need_no_configured_source_address() throws IOException {
         office.weir.reload(office.configuration(crossingToThisHost(), ""));
         assertLocalTargetsServeTheOtherFamily();
     }
@@ -226,7 +227,7 @@ class LocalClientsTest {
      */
     @Test
     @Order(12)
-    void a_wildcard_listener_ignores_other_addresses_in_the_subnet_of_lo() throws IOException {
+    void a_wildcard_listener_ignores_unassigned_addresses_in_a_loopback_interface_subnet() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");

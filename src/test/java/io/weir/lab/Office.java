@@ -99,8 +99,8 @@ final class Office implements AutoCloseable {
     }
 
     /**
-     * Prepares the shared node and the network for another XDP mode. Removes the proxies with their health state, and
-     * flushes the neighbour entries, so that the previous mode cannot affect the next one.
+     * Prepares the shared node and the network for another XDP mode. The previous mode must not affect the next one. So
+     * this method removes all proxies, which discards their health state, and flushes the neighbour entries.
      *
      * @param settings the node's settings that a reload cannot change
      */

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class OldestKernelTest {
 
     @Test
-    void linux_6_1_loads_all_programs_and_forwards_with_them() {
+    void all_bpf_programs_load_and_forward_packets_on_linux_6_1() {
         String said = Run.command("bash", "src/test/kernels/load-on.sh", "6.1");
         assertThat(said).contains("guest: passed on 6.1.");
         Proof.say("the oldest kernel: %s", said);

@@ -65,7 +65,8 @@ abstract class OutsiderCases {
     }
 
     @Test
-    void an_unprivileged_user_cannot_open_the_pinned_maps_or_the_lock_files_or_the_access_log() throws Exception {
+    void an_unprivileged_user_cannot_open_the_private_files_of_a_node() throws Exception {
+        // The private files are the access log, the pinned maps and the lock files.
         assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
         Await.until("the connection is in the log", () -> log.toFile().length() > 0);
 

@@ -203,7 +203,7 @@ class PairStateTest {
         service.awaitOpen(second, 0);
     }
 
-    /** The client simulates a failover by switching to the second node's address. */
+    /** There is no VIP in this test. After the first node is killed, the client connects to the second node. */
     @Test
     @Order(6)
     void both_nodes_share_session_persistence_and_the_choice_of_a_backup_target() throws IOException {
@@ -263,11 +263,11 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // If two nodes have the same ID, the newer node leaves the cluster, but only if it started more than 5 s later.
-        // With closer start times, either node might leave.
+        // The new node will have the same ID as its peer, so one of the two must leave the cluster. If their start
+        // times are more than 5 s apart, the newer node leaves. Otherwise either node might leave.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
-        // The test gives the new node the ID of its peer, so it can never get in sync and must stay not ready.
+        // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.
         weir.begin("""
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target [{:ip "192.0.2.21" :port 80}]}]
@@ -299,7 +299,10 @@ class PairStateTest {
             return new LimitedService(server, vip);
         }
 
-        /** Like {@link #start}, but without a connection limit. Each node discovers the server from its own file. */
+        /**
+         * Like {@link #start}, but without a connection limit. Each node reads its targets from its own file. The first
+         * node's file lists the server. The second node's file lists it only if {@code isOnBoth} is true.
+         */
         static LimitedService discovered(String name, int number, String vip, int port, boolean isOnBoth) {
             LimitedService service = new LimitedService(lan.addHost(name, number), vip);
             Backend.start(service.server(), "server", port);

@@ -65,8 +65,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending traffic until node 1 has handed all its flows over to node 2. Each node knows when it last
-            // saw a packet of a flow. Node 1 gives the flow up once node 2's time is at least two seconds later.
+            // Keep sending traffic until node 1 has handed all its flows over to node 2. Node 1 gives a flow up once
+            // node 2 has seen a packet that is at least two seconds newer than the last packet on node 1.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();
@@ -143,7 +143,7 @@ class PairTest {
 
     @Test
     @Order(5)
-    void the_vrrp_master_detaches_and_releases_its_VIPs_only_if_forced() {
+    void detaching_the_vrrp_master_requires_the_force_option() {
         drill.startVrrp();
         WeirBalancer weir = weir(Place.ONE);
         weir.end();

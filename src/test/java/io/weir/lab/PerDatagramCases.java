@@ -53,9 +53,9 @@ abstract class PerDatagramCases {
         }
 
         /**
-         * Returns this mode's VIP. Direct server return (DSR) gets its own VIP, because the servers must configure a
-         * DSR VIP as a local address. If full NAT used that VIP as its source address, the servers would deliver their
-         * replies to themselves.
+         * Returns this mode's VIP. Direct server return needs a separate VIP, because the servers add that VIP to their
+         * own addresses. Sharing it would break full NAT, which can use the VIP as its source address. The servers
+         * would reply to the VIP, and so to themselves.
          */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;
@@ -121,8 +121,8 @@ abstract class PerDatagramCases {
     @EnumSource
     void round_robin_spreads_the_datagrams_of_one_socket_over_the_servers_and_all_are_answered(Way way)
             throws IOException {
-        // With direct server return, replies must bypass the load balancer. The servers' default gateway is the load
-        // balancer, so the client must be on the same switch as the servers.
+        // With direct server return, replies must bypass the load balancer, which is the servers' default gateway. So
+        // use a client on the servers' own switch. They can reach that client without a gateway.
         Host client = way == Way.DIRECT_RETURN ? office.neighbour : office.client;
         for (String vip : way.vip().both()) {
             assertThat(servers(client, vip, way.port(), 40, 20))
@@ -162,7 +162,7 @@ abstract class PerDatagramCases {
     /** Runs last, because tracing switches all packets to a slow path, and the other tests must cover the fast path. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void the_trace_command_shows_each_datagram_with_its_target_and_each_reply() throws IOException {
+    void the_trace_command_shows_the_target_and_the_reply_of_each_datagram() throws IOException {
         int datagrams = 32; // enough to reach both targets, whatever the hash
         String listener = Site.VIP_V4 + ":" + SCATTERED;
         try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {

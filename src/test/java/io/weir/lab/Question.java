@@ -56,11 +56,11 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
     private static final int ANSWER_TIMEOUT_MS = 6000;
 
     /**
-     * Opens connections and counts the answers per server. All connections stay open until the last one is answered, so
-     * that least-connections balancing has an effect.
+     * Opens connections one by one, and counts the answers per server. All connections stay open until the last one is
+     * answered, so that least-connections balancing has an effect.
      *
-     * @param gapMs how long to wait for one connection's answer before opening the next connection anyway. This lets
-     *     unanswered connections time out concurrently, and not one after another
+     * @param gapMs the longest wait for an answer before the next connection is opened. Without this limit, unanswered
+     *     connections would time out one after another
      */
     SortedMap<String, Integer> ask(Host host, int connections, int gapMs) {
         return host.beside(() -> {

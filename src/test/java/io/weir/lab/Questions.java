@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Chooses the test requests for comparing HAProxy or nginx with a Weir that runs the imported configuration. The
- * requests cover every port on which either program listens.
+ * Chooses the test requests for comparing Weir with HAProxy or nginx. Weir runs a configuration that was imported from
+ * the other program. The requests cover every port on which either program listens.
  */
 final class Questions {
 

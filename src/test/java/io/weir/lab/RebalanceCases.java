@@ -30,7 +30,7 @@ abstract class RebalanceCases {
 
     private final Office office;
 
-    /** Each connection has its own client port, so that it cannot match the flow of an earlier one. */
+    /** Each connection gets a new client port, so that Weir cannot mistake it for an earlier connection. */
     private final AtomicInteger clientPorts = new AtomicInteger(21_000);
 
     private List<Host> servers = List.of();

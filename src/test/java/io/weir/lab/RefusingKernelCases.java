@@ -79,8 +79,8 @@ abstract class RefusingKernelCases {
     }
 
     /**
-     * Writes a copy of a BPF object file in which the given program is invalid. Copies of other object files from
-     * earlier calls are kept.
+     * Writes a copy of a BPF object file, and makes the given program invalid in the copy. To invalidate programs in
+     * several object files, call this method once for each file.
      */
     private static void invalidate(Lab lab, String object, String program) throws IOException {
         Path objects = Files.createDirectories(lab.file("refused").resolve("bpf"));

@@ -56,7 +56,7 @@ abstract class RemovedListenerCases {
      * only other listener on "front".
      */
     @Test
-    void a_connection_survives_when_its_interface_loses_all_listeners_in_two_steps() throws Exception {
+    void a_connection_survives_if_the_listeners_leave_its_interface_one_after_the_other() throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"

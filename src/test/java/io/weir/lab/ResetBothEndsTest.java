@@ -157,7 +157,7 @@ class ResetBothEndsTest {
     /** Runs last, because it disconnects the client. */
     @Test
     @Order(3)
-    void ending_a_connection_resets_both_ends_or_only_the_server_if_the_client_is_gone() throws IOException {
+    void ending_a_connection_resets_each_end_that_is_still_reachable() throws IOException {
         configure(PROXIES, "auto");
         Console console = new Console(balancer);
 

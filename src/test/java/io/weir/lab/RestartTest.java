@@ -128,7 +128,7 @@ class RestartTest {
         Await.until("server 5 answers", () -> control.ask(20).containsKey("web5"));
 
         site.serverHost(6).run("ip link set eth0 up");
-        site.serverHost(6).defaultRoute("10.80.6.1"); // the kernel removed it with the link
+        site.serverHost(6).defaultRoute("10.80.6.1"); // the kernel removed this route when the link went down
         Await.until("server 6 answers", () -> control.ask(20).containsKey("web6"));
     }
 

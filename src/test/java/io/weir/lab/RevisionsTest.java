@@ -120,7 +120,7 @@ class RevisionsTest {
 
     @Test
     @Order(4)
-    void a_new_VIP_is_added_on_the_VRRP_master_and_removed_on_a_backup() {
+    void a_host_holds_a_newly_configured_VIP_only_while_it_is_the_VRRP_master() {
         // The script "weir-vips" does this. It treats the host that has 192.0.2.80 as the master.
         assertThat(apply(
                         PROXIES.replace("21:80", "22:80")
@@ -299,7 +299,8 @@ class RevisionsTest {
     @Test
     @Order(12)
     void an_api_change_raises_alerts_on_both_nodes_if_revisions_are_disabled() {
-        // lb-1 reports that its change is unsaved. lb-2 reports that the two configurations differ.
+        // The API call changes only lb-1. So lb-1 reports an unsaved change, and lb-2 reports that the two nodes'
+        // configurations differ.
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

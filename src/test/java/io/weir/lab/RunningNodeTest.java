@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Tests commands, signals and second processes against one node that runs with {@code --watch}. */
+/**
+ * Tests how a running node handles commands, signals and attempts to start a second node. All tests share one node,
+ * which runs with {@code --watch}.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
@@ -62,7 +65,7 @@ class RunningNodeTest {
     }
 
     @Test
-    @Order(1) // runs first, because a reload in another test would already log the expected line
+    @Order(1) // runs first, because another test also sends SIGHUP and causes the same log line
     void sighup_reloads_the_configuration_file() {
         site.balancer().run("kill -HUP " + node.pid());
         awaitLog("reload (SIGHUP): nothing has changed");
@@ -179,7 +182,7 @@ class RunningNodeTest {
 
         @Test
         @Order(3)
-        void detach_removes_the_whole_tc_data_path_of_a_stopped_node_without_vips() {
+        void detach_removes_the_whole_tc_data_path_once_the_host_has_no_vips() {
             site.balancer()
                     .ip("addr del " + Site.VIP_V4 + "/32 dev front", "addr del " + Site.VIP_V6 + "/128 dev front");
 

@@ -21,8 +21,8 @@ class ServiceUserTest {
     static final String USER = "64321";
 
     /**
-     * The capabilities of the manual's systemd unit. This test adds dac_read_search, so that the service user can read
-     * a build that belongs to root.
+     * The capabilities that the systemd unit in the manual grants, plus dac_read_search. The service user needs
+     * dac_read_search in this test, because the Weir build belongs to root.
      */
     private static final String CAPABILITIES = "-all,+bpf,+net_admin,+perfmon,+dac_read_search";
 
@@ -71,7 +71,8 @@ class ServiceUserTest {
     }
 
     /**
-     * Wraps a command so that it sees the directory {@code run} at /run/weir, instead of the host's shared directory.
+     * Wraps a command so that it gets a private /run/weir. The given directory is mounted there, and hides the host's
+     * shared directory.
      */
     static List<String> with(Path run, List<String> command) {
         List<String> words = new ArrayList<>(List.of(

@@ -47,18 +47,20 @@ class SetupLabTest {
         lab.close();
     }
 
-    /** Runs {@code weir setup --from}. The peer has the source address on eth1; {@code --peer} names its eth0. */
+    /**
+     * The peer has the requested source address on eth1. The option {@code --peer} gives the peer's address on eth0.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
-    void an_import_refuses_a_source_address_that_belongs_to_the_peer(String source) {
+    void setup_with_an_import_refuses_a_source_address_that_the_peer_already_has(String source) {
         Program.End end = setup(from, source);
         assertThat(end.status()).isEqualTo(2);
         assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
     }
 
-    /** Runs {@code weir setup --from}. It prints a warning instead of refusing the address. */
+    /** The peer already has the requested source address. {@code weir setup --from} only warns about this. */
     @Test
-    void an_import_accepts_a_source_address_of_a_peer_that_runs_weir() throws IOException {
+    void setup_with_an_import_accepts_the_peers_address_if_the_peer_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.End end = setup(from, "10.0.0.252");
             assertThat(end.status()).isZero();
@@ -77,7 +79,7 @@ class SetupLabTest {
     }
 
     @Test
-    void setup_without_an_import_warns_if_either_host_already_has_the_source_address() {
+    void setup_without_an_import_only_warns_if_the_source_address_is_already_in_use() {
         String plain = "--mode full-nat --vip 192.0.2.80 --target 10.0.0.21:80";
         assertThat(setup(plain, "10.0.0.252").output())
                 .anyMatch(line -> line.startsWith("warning: another host already has the source address 10.0.0.252"));

@@ -56,7 +56,7 @@ abstract class ShapeCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void fragments_of_a_large_datagram_reach_the_same_host_in_both_directions(String vip) {
+    void fragmented_udp_requests_and_their_fragmented_replies_are_delivered(String vip) {
         String eightKilobytes = "x".repeat(8192);
         Crowd.repeat(FEW, () -> {
             try (Conversation conversation = Conversation.udp(site.client(), vip, Site.PORT)) {

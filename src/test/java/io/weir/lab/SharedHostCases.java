@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests a node on a host with other nodes and network namespaces, and with interfaces that get renamed. */
+/** Tests a node that shares its host with other nodes and network namespaces. Also tests renaming an interface. */
 abstract class SharedHostCases {
 
     private static final String OTHER_VIP = "198.51.100.80";

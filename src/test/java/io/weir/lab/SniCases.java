@@ -153,7 +153,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_reused_client_port_is_routed_by_its_new_server_name(String vip) throws Exception {
+    void connections_from_the_same_client_port_are_each_routed_by_their_own_server_name(String vip) throws Exception {
         for (String name : List.of("exact", "any", "any", "exact")) {
             try (Visit visit = Visit.open(sni.client, 20_000, vip, SniSite.PORT)) {
                 assertThat(visit.greet(hello(name + ".a.test", 0))).isEqualTo(name);

@@ -191,8 +191,8 @@ abstract class SniFaultCases {
     }
 
     /**
-     * Sends the ClientHello except for its last 20 bytes, which {@link #sendRest} sends. Because of Nagle's algorithm,
-     * those last bytes do not leave the client until this first part is acknowledged.
+     * Sends all but the last 20 bytes of the ClientHello. Call {@link #sendRest} to send those 20 bytes. Nagle's
+     * algorithm holds them back in the client until the first part is acknowledged.
      */
     private static void sendHead(Visit visit) throws Exception {
         visit.send(Arrays.copyOf(HELLO, HELLO.length - 20));

@@ -18,8 +18,8 @@ final class StormLedger {
     }
 
     /**
-     * Records a port's next set of servers. Call this before the configuration changes. Until the change is confirmed,
-     * both the old and the new servers may answer.
+     * Records a port's next set of servers. Call this before changing Weir's configuration. While Weir applies the
+     * change, both the old and the new servers may answer.
      */
     synchronized void change(int port, int servers) {
         history.get(port).add(servers);

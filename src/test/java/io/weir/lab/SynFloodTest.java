@@ -54,7 +54,8 @@ class SynFloodTest {
             for (Conversation conversation : idle) {
                 servers.add(conversation.seen());
             }
-            // Change the weights, so that a connection that is evicted and balanced again would reach another target.
+            // Change the weights to make evictions visible. An evicted connection would be balanced again, and would
+            // then reach another target.
             assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
                     .isZero();
 

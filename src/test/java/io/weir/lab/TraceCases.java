@@ -141,8 +141,8 @@ abstract class TraceCases {
                         String.join(" ", weir.words("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
                                 + " | tshark -r - -T fields -e frame.comment");
         piped.await(line -> line.contains("tracing"));
-        // Use a fixed, unused client port. The kernel might pick the port of an open connection to the same target, and
-        // Weir would refuse that conflict.
+        // Use a fixed, unused client port. Otherwise the kernel might pick a port that this client already uses for a
+        // connection to the same target. Weir would then refuse the new connection.
         InetSocketAddress unused = new InetSocketAddress(Site.CLIENT_V4, 27_000);
         site.lab()
                 .closes(Conversation.tcp(site.client(), unused, Site.VIP_V4, 91, 10_000))

@@ -15,7 +15,7 @@ class VipAnnouncementTest {
     private static final List<String> VIPS = List.of("192.0.2.81", "2001:db8::81");
 
     @Test
-    void repeated_announcements_correct_a_stale_neighbour_entry_in_both_families() {
+    void each_VIP_announcement_corrects_stale_ipv4_and_ipv6_neighbour_entries() {
         try (Lab lab = new Lab()) {
             Host master = lab.host("master");
             Host router = lab.host("router");

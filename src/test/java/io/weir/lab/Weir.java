@@ -92,8 +92,8 @@ final class Weir {
     }
 
     /**
-     * Returns how many packets the trace's rate limiter has counted in one second. That is normally the current second.
-     * But the counter is not cleared when traffic stops, so the value may belong to an earlier second.
+     * Returns the packet count of the trace's rate limiter, which counts per second. The count is not cleared when
+     * traffic stops. So it belongs to the last second that had traffic, which may not be the current second.
      */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");

@@ -139,7 +139,7 @@ class HiddenFieldsTest {
                                 type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
-                // BackupMarks also uses AnnotatedList, but is not a record, so it is missing from CREATORS.
+                // BackupMarks also uses AnnotatedList. CREATORS does not list it, because it is not a record.
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
                         .map(Class::getName)
                         .toList());

@@ -87,7 +87,7 @@ final class PackageFormatsTest {
     }
 
     @Test
-    void the_tarball_lists_every_file_to_install_except_the_configuration() throws Exception {
+    void the_file_list_in_the_tarball_names_all_files_except_the_configuration() throws Exception {
         assertThat(bash(
                         "tar -xOzf \"$1\" \"$2\"/usr/lib/weir/tarball-files",
                         first.resolve(TARBALL),

@@ -33,11 +33,11 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_udp_flow_that_was_copied_in_an_upgrade_can_still_leave_an_unavailable_target(Family family) {
+    void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, story -> {
-            // A copied UDP flow may have an unset timestamp, which is 0. Jiffies wrap around, so during half of each
-            // cycle, 0 looks like a future time. That can last for weeks, and must not keep the flow on its target.
-            // Simulate this case with a timestamp 100 seconds ahead.
+            // A migrated UDP flow may have the timestamp 0, which means "not set". The jiffies clock wraps around, so 0
+            // can look like a future time for weeks. The flow must still be able to change its target. Simulate this
+            // case with a timestamp that is 100 seconds in the future.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -53,7 +53,7 @@ class AdoptionTest extends SurroundedTest {
         });
     }
 
-    /** Also checks that a later flow from the same client port is copied. */
+    /** Also checks that five seconds later, a new flow from the same client port is migrated normally. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void migration_does_not_revive_a_flow_that_has_just_ended(Family family) {

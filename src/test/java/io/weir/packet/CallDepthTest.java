@@ -79,7 +79,10 @@ class CallDepthTest {
                 .isEmpty();
     }
 
-    /** Covers static functions, global functions and callbacks. Also covers stack that is used through a pointer. */
+    /**
+     * The sample program calls static functions, a global function and a callback. Its stack buffers must be counted
+     * too, although they are filled through a pointer.
+     */
     @Test
     void the_stack_estimate_follows_every_kind_of_call() {
         byte[] object = Clang.object("""

@@ -35,7 +35,7 @@ public final class Checksum {
                 .add(protocol);
     }
 
-    /** Returns the checksum of the added bytes. Their checksum field must have been zero. */
+    /** Returns the checksum of the added bytes. The checksum field within those bytes must be zero. */
     public int value() {
         return ~sum & 0xffff;
     }

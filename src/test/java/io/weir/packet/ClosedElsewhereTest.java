@@ -91,8 +91,8 @@ class ClosedElsewhereTest extends SurroundedTest {
         runReplicating(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-            // A peer reports a FIN for a flow that began 100 seconds ago. That must be an earlier connection from the
-            // same client port, so this node ignores the FIN.
+            // The local connection is new, but peerFlow() returns a flow that is 100 seconds old. The first report must
+            // therefore be about an earlier connection from the same client port, so this node ignores its FIN.
             report(story, peerFlow(story), TARGET_FIN);
             assertFlow(story, State.ESTABLISHED, CLIENT_FIN);
             report(story, PeerFlows.aged(peerFlow(story), Duration.ZERO), TARGET_FIN);
@@ -277,7 +277,10 @@ class ClosedElsewhereTest extends SurroundedTest {
                 .returns(flags, Tables.Flow::flags);
     }
 
-    /** Lets all flows be idle for five seconds, runs the expiry timer, and returns how many TCP probes it requested. */
+    /**
+     * Leaves all flows idle for five seconds, and runs the expiry timer. Returns the number of TCP probes that the
+     * timer requested.
+     */
     private static int probesAfterSilence(Story story) {
         story.later(5);
         story.path().objects().startExpiry();

@@ -130,7 +130,7 @@ final class Conversation {
         assertThat(chosen != null || !model.isOverdue()).as("called in time").isTrue();
     }
 
-    /** Delivers the packets in flight in order, and then the packets that they cause, until the network is empty. */
+    /** Delivers all packets in the order in which they were sent. Continues with any new packets until none is left. */
     void settle() {
         settle(Leg.values());
     }

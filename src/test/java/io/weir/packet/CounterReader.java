@@ -76,7 +76,7 @@ final class CounterReader {
 
     /**
      * Returns the number of connections opened so far, by proxy and target. Reading the BPF map is slow, so the result
-     * is cached. The map is read again only if the counters in {@code targets} show a different total of connections.
+     * is cached. The map is read again only if the sum of the connection counters in {@code targets} has changed.
      */
     private Map<String, Long> connections(Map<Integer, Map<Counters.Count, Long>> targets) {
         long count = targets.values().stream()

@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for translating TCP and UDP between IPv4 and IPv6 (RFC 7915). Each case runs with an address family. The
- * client uses that family, and the target uses the other one.
+ * Test cases for translating TCP and UDP between IPv4 and IPv6 (RFC 7915). If a case runs with an IPv4 client, the
+ * target uses IPv6, and vice versa.
  */
 final class CrossFamilyRows {
 

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** Reads, ages and clears the tables of the data path. */
+/** Reads and clears the tables of the data path. Can also make their entries older, to simulate passing time. */
 public final class DataPathTables implements AutoCloseable {
 
     private static final byte[] CLOCK = Clang.object("""

@@ -80,7 +80,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void in_direct_return_a_deleted_flow_is_reset_even_after_the_client_has_sent_its_fin(Family family) {
+    void a_deleted_dsr_flow_is_reset_even_if_the_client_already_sent_a_fin(Family family) {
         run(family, story -> {
             DirectReturnRows.Direct direct = DirectReturnRows.Direct.of(story, DirectWay.ALL.getFirst());
             direct.connects(CLIENT, TARGET);
@@ -157,7 +157,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void deleting_a_flow_twice_counts_one_ended_connection_and_resets_the_client(Family family) {
+    void a_flow_that_is_deleted_twice_is_counted_as_ended_only_once(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.handshake();

@@ -22,8 +22,8 @@ import java.nio.channels.SocketChannel;
 import java.util.List;
 
 /**
- * Test cases in which the target already has a connection from some client address and port, and a new connection uses
- * the same address and port. The existing connection either went through Weir earlier, or goes directly to the target.
+ * Test cases in which a new connection uses the same client address and port as a connection that the target already
+ * has. The older connection either went through Weir, or goes directly to the target.
  */
 final class DirectRows {
 

@@ -175,9 +175,9 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // The expiry timer has just found CLIENT's flow idle, and has lowered the target's count of active flows.
-            // The next line checks all counter changes since the previous packet. So it needs ending(TARGET), although
-            // the SYN itself ends no flow.
+            // The next line checks all counter changes since the previous packet. One of them comes from the expiry
+            // timer, which found CLIENT's flow idle and lowered the target's count of active flows. ending(TARGET)
+            // expects that change. The SYN itself ends no flow.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -194,7 +194,8 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_closed_or_replaced_flow_expires_early_and_is_counted_as_ended_only_once(Family family) {
+    void closed_flows_and_replaced_flows_expire_early(Family family) {
+        // The target resets two flows, and a new SYN replaces one of them. Each flow must count as ended only once.
         run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
@@ -236,8 +237,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // This RST must not count as a failure of the target, because an RST counts only in the flow's first
-            // second. If the flow's age had wrapped around, the flow would look new and the RST would count.
+            // An RST counts as a failure of the target only in the flow's first second. This flow is old, so its RST
+            // must not count. An age that has wrapped around would make the flow look new.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -311,7 +312,7 @@ class ExpiryTest extends SurroundedTest {
             story.exchange();
             story.handshake();
             story.handshake(OTHER_CLIENT, VIP, TARGET);
-            story.asks(story.tcp(CLIENT, VIP, RST)); // a client's RST may be forged, so expiry must keep the flow
+            story.asks(story.tcp(CLIENT, VIP, RST)); // the flow must survive this RST, which could be forged
             story.later(Setup.CLOSING_SECONDS + 1);
             story.path().objects().startExpiry();
             await(

@@ -258,8 +258,10 @@ final class ForwardRows {
 
     /**
      * Returns a test case in which the data path passes both requests and replies to the kernel's stack. Requests are
-     * translated first, but replies are not. A translated reply would have the VIP as its source. The VIP is a local
-     * address, and the kernel drops incoming packets that have a local source address.
+     * passed with NAT applied, and replies without NAT.
+     *
+     * <p>NAT would change a reply's source address to the VIP, which is a local address. The kernel would then drop the
+     * reply, because it rejects incoming packets that have a local source address.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

@@ -20,7 +20,10 @@ import java.util.stream.Stream;
 /** Test cases for fragmenting an IPv4 packet that is too large for its next hop and has no DF flag (RFC 791). */
 final class FragmentationRows {
 
-    /** The payload size of a fragment sent to NARROW_TARGET: 1,380 bytes fit, rounded down to a multiple of 8. */
+    /**
+     * The payload size of a fragment sent to NARROW_TARGET. The MTU of 1,400 leaves 1,380 bytes after the IPv4 header.
+     * That number is rounded down to a multiple of 8.
+     */
     static final int NARROW_PIECE = 1376;
 
     /** The payload size of an IPv6 fragment: the minimum MTU, less the IPv6 header and the fragment header. */
@@ -237,7 +240,12 @@ final class FragmentationRows {
                 .toList();
     }
 
-    /** Sends {@code packet}. Expects it to be split into the fragments of {@code datagram}, each translated. */
+    /**
+     * Sends {@code packet}, and expects it to arrive as translated fragments.
+     *
+     * @param datagram the packet from which the expected fragments are computed. It differs from {@code packet} if Weir
+     *     must add a UDP checksum.
+     */
     private static void isSplit(End end, Packet packet, Packet datagram) {
         List<Packet> pieces = datagram.pieces(IPV6_PIECE);
         List<Packet> expected = end.translatedPieces(datagram, IPV6_PIECE);
@@ -253,8 +261,8 @@ final class FragmentationRows {
      * Sends a packet that must be split into {@code fragments} fragments. Calls {@code check} to verify each fragment.
      *
      * <p>To fragment a packet, the data path injects a copy at ingress for each fragment. Under BPF_PROG_TEST_RUN,
-     * injected packets never reach the program. This method therefore runs the program on each copy explicitly, with
-     * the same skb->cb.
+     * injected packets never reach the program. This method therefore runs the program on each copy explicitly. It
+     * passes skb->cb on from each run to the next.
      */
     static void split(Story story, Side side, Packet packet, int fragments, ObjIntConsumer<Step> check) {
         DataPath path = story.path();

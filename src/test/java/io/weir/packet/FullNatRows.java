@@ -168,9 +168,9 @@ final class FullNatRows {
                     Translated itself = Translated.usual(story).of(TARGET).fromPort(40_000);
                     itself.begins();
                     Packet synAck = itself.reply(story.synAck(TARGET, TARGET));
-                    // In this hairpin case, client and target have the same address, so the test helper Step mistakes
-                    // this reply for a request. Move the expected counts from the request counters to the reply
-                    // counters.
+                    // In this hairpin case, client and target have the same address. The test helper class "Step"
+                    // therefore treats this reply as a request. Move the expected counts from the request counters to
+                    // the reply counters.
                     int bytes = synAck.network().length;
                     story.target(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

@@ -19,7 +19,7 @@ abstract class HelloFloodCases extends HelloFixture {
 
     @Test
     void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
-        // The test also checks that the flood creates no half-open flows and no waiting connections.
+        // The flood must also create no state: no half-open flows, and no connections that wait for a ClientHello.
         times(1, random -> {
             Caller established = new Caller(story);
             Caller waiting = established.next();
@@ -71,8 +71,9 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     @Test
-    void an_evicted_connection_is_reset_unless_the_client_resends_its_whole_client_hello() {
-        // An eviction discards the part of the ClientHello that the data path has buffered.
+    void an_evicted_connection_is_reset_if_it_sends_only_the_rest_of_its_ClientHello() {
+        // An eviction discards the part of the ClientHello that the data path has buffered. The connection survives
+        // only if the client resends the whole ClientHello.
         times(1, random -> {
             Caller reading = new Caller(story);
             Caller calling = reading.next();
@@ -95,8 +96,8 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     /**
-     * Sends part of a ClientHello and runs {@code then}. Next, fills the table of waiting connections, so that this
-     * connection is evicted.
+     * Sends part of a ClientHello, and runs the given action. Afterwards, evicts this connection by filling the table
+     * of connections that wait for a ClientHello.
      */
     private void givesWayAfter(Caller caller, int bytes, Runnable then) {
         path.hellos().clear();

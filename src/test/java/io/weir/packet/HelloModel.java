@@ -63,8 +63,9 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path may already connect to a target. It may do so before it has the whole ClientHello if the
-     * client will get the default target anyway. At least the first byte must have arrived.
+     * Whether the data path is allowed to connect to a target now. Normally it must wait until {@link #mustCall} is
+     * true. But if the client will get the default target anyway, the data path may connect as soon as the first byte
+     * arrives.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

@@ -55,7 +55,8 @@ class HelloTest extends HelloFloodCases {
     }
 
     @Test
-    void a_client_hello_is_parsed_even_if_its_segments_are_duplicated_reordered_or_overlap() {
+    void a_client_hello_is_reassembled_from_shuffled_segments() {
+        // Segments may also be duplicated, and may overlap.
         times(500, random -> {
             byte[] hello = ofBrowser(random, 1216);
             assertThat(arrives(random, hello, shuffled(random, hello))).isIn(Outcome.ROUTED, Outcome.UNKNOWN_NAME);
@@ -113,7 +114,8 @@ class HelloTest extends HelloFloodCases {
     }
 
     @Test
-    void sni_routing_matches_the_reference_model_under_loss_duplication_reordering_and_delay() {
+    void sni_routing_matches_the_reference_model_on_an_unreliable_network() {
+        // The network loses, duplicates, reorders and delays packets.
         times(200, this::histories);
     }
 

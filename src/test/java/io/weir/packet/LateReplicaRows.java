@@ -104,7 +104,7 @@ final class LateReplicaRows {
                         .counting(FLOW_PENDING, CONNECTION_UNKNOWN));
     }
 
-    /** Enables replication, and registers a peer as its replication stream does. */
+    /** Enables replication and registers a peer, as if that peer had just started to send its flows. */
     private static void joinCluster(Story story, int ageSeconds) {
         enableReplication(story, ageSeconds);
         story.path().shadows().noteTable(PeerFlows.PEER, 1);
@@ -126,13 +126,13 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and simulates earlier packets of unknown connections.
+     * Enables replication, and sets the age of every entry in the map "failure_marks".
      *
      * <p>When a packet of an unknown connection arrives, the data path waits one second for a peer to replicate that
-     * connection. The start of the wait is recorded in a free entry of the map "failure_marks". An entry becomes free
-     * again after one second.
+     * connection. It records the start of the wait in a free entry of that map. An entry is free if it is older than
+     * one second.
      *
-     * @param ageSeconds the age to give all entries of that map. Pass 0 to simulate a full map
+     * @param ageSeconds the age of the entries. With 0, no entry is free, which simulates a full map
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

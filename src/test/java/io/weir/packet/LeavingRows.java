@@ -178,10 +178,13 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK. So this client port probably already has a
-                            // connection to TARGET that bypasses the VIP. The new connection would collide with it.
-                            // The first retransmitted SYN still goes to TARGET: there is no other target, and the
-                            // direct connection may have ended. The second goes to the newly added OTHER_TARGET.
+                            // TARGET sent data instead of a SYN-ACK. So the client probably already has a direct
+                            // connection to TARGET from this port. The new connection through the VIP would collide
+                            // with the direct one.
+                            //
+                            // The client now retransmits its SYN twice. The first SYN still goes to TARGET, because
+                            // there is no other target, and the direct connection may have ended. Then OTHER_TARGET is
+                            // added, and the second SYN goes there.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

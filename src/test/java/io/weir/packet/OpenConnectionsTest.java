@@ -38,7 +38,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that counters and listings use the same definition of an open connection, and keep proxies separate. */
+/**
+ * Tests that counters and connection listings agree on when a connection is open. Also tests that each proxy is counted
+ * separately.
+ */
 @KernelTest
 class OpenConnectionsTest extends SurroundedTest {
 

@@ -268,7 +268,7 @@ public record Packet(
                 mayFragment);
     }
 
-    /** The packet with another destination. */
+    /** Returns a copy with this destination IP address and port. The MAC addresses are unchanged. */
     public Packet toward(IpAddress address, int port) {
         return new Packet(
                 to,
@@ -290,7 +290,7 @@ public record Packet(
         return toward(role.address(family()), role.port());
     }
 
-    /** The packet with another source. */
+    /** Returns a copy with this source IP address and port. The MAC addresses ("to" and "from") are unchanged. */
     public Packet outOf(IpAddress address, int port) {
         return new Packet(
                 to,

@@ -22,9 +22,9 @@ import java.util.Set;
  * @param events whether flows are reported to user space
  * @param totals whether packets and bytes are counted per flow
  * @param buckets the number of flow table buckets in use
- * @param highWatermark the number of flows at which the table counts as nearly full. From then on, new UDP flows stay
- *     half-open, so that they can be evicted. If the TCP flows alone reach this number, a client's RST also makes its
- *     flow expire early
+ * @param highWatermark the number of flows at which the table counts as nearly full. In a nearly full table, new UDP
+ *     flows stay half-open, so that they can be evicted. If the table has this many TCP flows, a TCP flow expires early
+ *     when its client sends an RST
  * @param full the maximum number of flows, not counting half-open ones
  * @param limits the rate limits for new connections
  * @param withheld the targets that accept no new connections. Each maps to true if it still serves its existing UDP

@@ -126,7 +126,7 @@ abstract class ShadowTakeoverCases extends ShadowsFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_is_not_taken_over_if_it_is_already_local_or_the_table_is_full(Family family) {
+    void a_takeover_skips_a_flow_if_the_table_is_full_or_already_has_that_flow(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             shadows.put(PEER, List.of(flow(story, OTHER_CLIENT, VIP, TARGET)));
             story.node(setup -> setup.withFull(0));

@@ -256,8 +256,8 @@ class SourcePortModelTest extends SurroundedTest {
         /**
          * Advances the clock by 0.3 s. The step is small, so that no handshake times out during the test.
          *
-         * <p>A packet reopens a reset connection if it arrives a second or more after the RST. To prevent that, this
-         * method does nothing while any connection is in stage CLOSED.
+         * <p>The clock stands still while any connection is in stage CLOSED. Otherwise a packet could arrive a second
+         * or more after an RST, and the data path would treat that connection as open again.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

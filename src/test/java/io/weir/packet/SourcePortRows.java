@@ -124,9 +124,9 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // Let the first three flows grow old, so that Weir may take their NAT ports. The
-                                    // next flows may need those ports, because Weir searches for a free port at random
-                                    // and can miss the last free ones.
+                                    // Weir searches for a free NAT port at random, so the next flows can miss the last
+                                    // free ports. They must then take a port from an old flow. Advance the clock, so
+                                    // that the first three flows count as old.
                                     story.later(3);
                                 }
                             }

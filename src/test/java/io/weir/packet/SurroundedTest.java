@@ -21,7 +21,7 @@ abstract class SurroundedTest {
         surroundings.close();
     }
 
-    /** Runs a test on a data path with empty maps, whose packets arrive at XDP. */
+    /** Runs a test at the XDP hook, on a data path with empty maps. */
     static void run(Family family, Consumer<Story> test) {
         run(family, Hook.XDP, Row.ROOMY, test);
     }

@@ -117,7 +117,8 @@ public final class Surroundings implements AutoCloseable {
     }
 
     /**
-     * Returns the commands that add neighbour entries for the directly connected hosts, except the unresolvable ones.
+     * Returns the commands that add neighbour entries for the directly connected hosts. The {@code SILENT_*} roles get
+     * no entry, because they simulate hosts whose MAC cannot be resolved.
      */
     private static String neighbours() {
         StringBuilder lines = new StringBuilder();

@@ -160,8 +160,7 @@ final class TablesDecoder {
 
     private static Tables.PieceKey pieceKey(MemorySegment key) {
         Family family = FlowRecords.FragmentKey.FAMILY.get(key) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
-        // The four-byte field holds the IP identification in network byte order. An IPv4 identification has only 16
-        // bits, which are the upper half.
+        // The field has 32 bits, but an IPv4 identification has only 16. They are stored in the field's upper half.
         int identification = FlowRecords.FragmentKey.IDENTIFICATION.getInt(key);
         return new Tables.PieceKey(
                 Addresses.get(FlowRecords.FragmentKey.SOURCE, key, family),

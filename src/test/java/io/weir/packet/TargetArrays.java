@@ -11,7 +11,10 @@ import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
-/** Reads or writes the entries of all {@link Role}s in a per-target BPF array, with a single system call. */
+/**
+ * Reads or writes a BPF array that has one element per target. One system call transfers the elements of all test hosts
+ * (see {@link Role}).
+ */
 final class TargetArrays {
 
     static final int COUNT = 2 * Role.values().length;

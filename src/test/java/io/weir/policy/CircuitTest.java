@@ -121,8 +121,13 @@ class CircuitTest {
     }
 
     /**
-     * The columns are a description, the target's normal number of connections per window, the seconds since the
-     * circuit became half-open, and the percentage of its normal traffic that the target should get.
+     * The columns are:
+     * <ol>
+     * <li>A description.
+     * <li>The target's normal number of connections per time window.
+     * <li>The seconds since the circuit became half-open.
+     * <li>The target's expected traffic, as a percentage of its normal traffic.
+     * </ol>
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """

@@ -19,8 +19,8 @@ class HealthTrackTest {
 
     /**
      * The columns are: health status, consecutive successes, consecutive failures, the next check's result, and the
-     * expected status and counts after that check. The first check always ends the status UNKNOWN. After that, a change
-     * of status takes 2 consecutive successes or 3 consecutive failures.
+     * expected status and counts after that check. The first check always changes UNKNOWN to HEALTHY or UNHEALTHY.
+     * After that, a change of status takes 2 consecutive successes or 3 consecutive failures.
      */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -81,7 +81,7 @@ class HealthTrackTest {
     }
 
     @Test
-    void an_unchecked_target_is_always_healthy() {
+    void a_target_with_health_checks_disabled_is_always_healthy() {
         HealthTrack track = HealthTrack.of(check(HealthCheck.Type.NONE, 1, 1));
 
         assertThat(track.status()).isEqualTo(Status.HEALTHY);

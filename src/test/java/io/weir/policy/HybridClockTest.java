@@ -27,7 +27,7 @@ class HybridClockTest {
     }
 
     @Test
-    void each_timestamp_is_later_than_all_earlier_and_received_ones() {
+    void a_new_timestamp_is_later_than_every_timestamp_seen_before() {
         Seed.times(300, random -> {
             HybridClock clock = HybridClock.of(ONE);
             HybridTime last = clock.time();

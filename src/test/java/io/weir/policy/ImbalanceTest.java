@@ -36,15 +36,15 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // Normally, a target's temporary weight is the number of connections that it lacks. With the least-connections
-        // algorithm, a target that lacks connections keeps its normal weight (7) instead.
+        // Each target should have 100 connections, so the last two are short by 50 and 100. These numbers become their
+        // temporary weights. With the least-connections algorithm, both keep their normal weight (7) instead.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
     }
 
     @Test
-    void the_numbers_of_connections_to_reset_are_scaled_down_to_fit_the_limit() {
+    void planned_resets_are_reduced_proportionally_if_their_total_exceeds_the_limit() {
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.limited(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);

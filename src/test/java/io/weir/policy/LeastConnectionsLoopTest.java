@@ -60,15 +60,17 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * The first target's share of connections may swing around its ideal share. Returns the size of each swing.
+     * Returns the size of each swing of the first target's share of connections around its ideal share.
      *
-     * @param distances the distance from the ideal share after each update, as logit(share) - logit(ideal share), where
-     *     logit(p) = ln(p / (1 - p)). A new swing begins when the distance changes its sign and exceeds 0.1. Smaller
-     *     distances are within the algorithm's precision
+     * <p>A new swing begins when the share crosses to the other side of the ideal share, by a distance of more than
+     * 0.1. Smaller distances are within the algorithm's precision.
+     *
+     * @param distances logit(share) - logit(ideal share) after each update, where logit(p) = ln(p / (1 - p))
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        // The first target starts with all connections. The logit of 100 % is infinite, so use that of about 99.9 %.
+        // The first target starts with a share of 100 %, for which the distance would be infinite. Use ln(1000)
+        // instead, which is the logit of a 99.9 % share.
         double furthest = Math.log(1000);
         boolean above = true;
         for (double distance : distances) {
@@ -85,8 +87,8 @@ class LeastConnectionsLoopTest {
 
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
-        // Connections to the first target live eight times as long as those to the second. The first target ends up
-        // with twice as many open connections as the second.
+        // Connections to the first target live 8 times as long as those to the second. The algorithm compensates only
+        // partly: it reduces the ratio of open connections from 8 to 2, the cube root of 8.
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

@@ -114,7 +114,8 @@ class MaglevTest {
     }
 
     @Test
-    void the_maglev_table_size_depends_on_the_weights_and_is_prime_for_several_targets() {
+    void the_maglev_table_size_depends_on_the_weights() {
+        // With two or more targets, every size is a prime number.
         // The best size comes first. It gives enough slots even to the target with the lowest weight.
         assertThat(TableSize.choices(new int[] {100})).containsExactly(1);
         assertThat(TableSize.choices(new int[] {50, 30, 20})).containsExactly(4099, 1021, 251);

@@ -18,7 +18,7 @@ class WeightSharesTest {
 
     @Test
     void the_effective_weights_add_up_to_the_total_configured_weight() {
-        // If no target is usable, all effective weights are 0 instead.
+        // The exception is a group with no usable target. Its effective weights are all 0.
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);

@@ -9,7 +9,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A self-signed certificate, and a TLS context that trusts it. */
+/** Two TLS contexts: the server context has a self-signed certificate, and the client context trusts it. */
 public record Certificates(SSLContext server, SSLContext client) {
 
     private static final char[] PASSWORD = "password".toCharArray();

@@ -87,7 +87,7 @@ class DatabaseChecksTest {
             """)
     void a_refused_login_passes_a_MySQL_check_if_no_user_is_configured(
             String keys, String methods, int error, String answerLengths, boolean passes) {
-        // A server error, such as 1040 (too many connections), still fails the check.
+        // Unlike a refused login, a server error such as 1040 (too many connections) fails the check.
         List<String> lengths = new CopyOnWriteArrayList<>();
         try (FakeServer server = FakeServer.of((connection, _) -> {
             sendMysql(connection, 0, MYSQL_GREETING);

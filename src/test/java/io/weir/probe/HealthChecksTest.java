@@ -176,7 +176,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_server_that_accepts_but_never_responds_times_out() {
+    void an_http_check_times_out_if_the_server_accepts_but_never_responds() {
         try (FakeServer server = FakeServer.of(FakeServer.SILENT)) {
             assertFailed(
                     checks.http(server.endpoint(), "/", SHORT, List.of(200)),

@@ -123,7 +123,8 @@ class HealthProberTest {
 
     @ParameterizedTest(name = "interval {0} ms, timeout {1} ms, threshold {2}")
     @CsvSource({"1000,1000,1", "1000,100,3", "2000,2000,3", "10000,3000,3", "1500,700,10"})
-    void a_failure_is_reported_within_interval_times_threshold_plus_timeout(int interval, int timeout, int threshold) {
+    void a_dead_target_is_reported_as_unhealthy_in_time(int interval, int timeout, int threshold) {
+        // The deadline is interval * threshold + timeout.
         Random random = new Random(interval + threshold);
         for (int round = 0; round < 40; round++) {
             World fresh = new World(random);
@@ -160,7 +161,8 @@ class HealthProberTest {
     })
     void after_a_local_link_failure_one_passed_check_makes_a_target_healthy(
             CheckError first, CheckError second, int passedChecks) {
-        // If the target also refused a connection, it needs the usual five passed checks.
+        // One passed check is enough only if all failures were link failures. If one failure was a refused connection,
+        // the target needs the usual five passed checks.
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 5, 2)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000);
         world.answer(TARGET, failed(first));

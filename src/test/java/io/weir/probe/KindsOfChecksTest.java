@@ -129,7 +129,8 @@ class KindsOfChecksTest {
 
     @Test
     void a_command_check_runs_the_program_and_reports_its_result() {
-        // The program runs without a shell, and gets the target's address in its environment. It is killed on timeout.
+        // The check starts the program without a shell, and passes the target's address in the environment. The program
+        // is killed if it times out.
         Endpoint target = Endpoint.of("192.0.2.9", 81);
         String keys = ":type :command :command \"probe\"";
         program = List.of("/bin/sh", "-c", "echo $WEIR_ADDRESS $WEIR_PORT \"$0\"; exit 3", "$HOME;");

@@ -12,7 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Uses a simulated clock. Times are in milliseconds. */
+/**
+ * Tests {@link Schedule} with a simulated clock. The tests count in milliseconds, and multiply by {@code MILLI} to get
+ * the nanoseconds that the schedule expects.
+ */
 class ScheduleTest {
 
     private static final long MILLI = 1_000_000;

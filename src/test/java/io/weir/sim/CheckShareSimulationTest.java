@@ -129,7 +129,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_target_failure_announced_by_an_operator_stays_in_effect_after_the_sending_node_dies() {
+    void a_target_stays_unhealthy_after_the_node_that_broadcast_its_failure_dies() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();

@@ -130,7 +130,12 @@ final class FactCluster {
                         node.exchange().isReady() && node.exchange().facts().equals(facts));
     }
 
-    /** Makes a target unreachable from only the first {@code witnesses} nodes, and returns the id of the first node. */
+    /**
+     * Makes a target unreachable from some nodes. The other nodes can still reach it.
+     *
+     * @param witnesses how many nodes cannot reach the target, counted from the first node
+     * @return the id of the first node
+     */
     NodeId seenToFail(ProxyTarget target, int witnesses) {
         world.run(5_000);
         List<NodeId> all = List.copyOf(world.all());

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Asserts that the engine of one {@link FactNode} matches the target state that the cluster shares. */
+/** Asserts that the engine of one {@link FactNode} agrees with the cluster's shared facts, such as drains. */
 final class FactInvariants {
 
     private final FactNode node;

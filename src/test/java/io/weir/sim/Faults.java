@@ -3,7 +3,7 @@ package io.weir.sim;
 /**
  * The faults of the simulated network.
  *
- * @param loss the probability that a copy of a gossip message is lost, from 0 to 1
+ * @param loss the probability that a gossip message is lost, from 0 to 1. Duplicates are lost independently
  * @param duplication the probability that a gossip message arrives twice, from 0 to 1
  * @param delayMs the maximum delay of a frame or gossip message. Delays are independent, so gossip can be reordered
  * @param room how many frames can be in transit in one direction of a link

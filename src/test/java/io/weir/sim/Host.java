@@ -27,8 +27,8 @@ public interface Host {
     void gossip(byte[] frame);
 
     /**
-     * Sends a frame to one peer, in order. It is lost only if the link breaks. Returns false if there is no link or its
-     * queue is full.
+     * Sends a frame to one peer. Frames arrive in order, and are lost only if the link breaks. Returns false if there
+     * is no link, or if the link's queue is full.
      */
     boolean offer(NodeId peer, Lane lane, byte[] frame);
 }

@@ -1,6 +1,9 @@
 package io.weir.sim;
 
-/** The independent connections between two nodes: one for target state (FACTS) and one for flow replication. */
+/**
+ * The two independent connections between two nodes. FACTS carries the state of targets, such as health and drains.
+ * FLOWS carries replicated flows.
+ */
 public enum Lane {
     FACTS,
     FLOWS

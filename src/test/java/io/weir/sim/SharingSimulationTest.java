@@ -73,7 +73,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void an_open_circuit_breaker_on_a_peer_applies_only_while_circuit_sharing_is_enabled() {
+    void a_node_adopts_open_circuit_breakers_from_peers_only_while_sharing_is_enabled() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.command(ONE, new Event.ForceCircuit(Optional.of("web"), TARGET.endpoint(), CircuitAction.OPEN));

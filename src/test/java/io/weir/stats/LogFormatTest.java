@@ -45,7 +45,7 @@ class LogFormatTest {
             Optional.of(Endpoint.of("fe80::1%eth0", 53)));
 
     @Test
-    void a_json_log_line_has_the_endpoints_traffic_counts_duration_and_close_reason() {
+    void a_json_log_line_has_all_details_of_a_closed_connection() {
         assertThat(LogFormat.json(plain(Events.closed(4711))))
                 .isEqualTo("{\"time\":\"2026-03-04T05:06:07.089Z\",\"protocol\":\"tcp\",\"client\":\"192.0.2.9:4711\","
                         + "\"vip\":\"192.0.2.80:80\",\"proxy\":\"web\",\"target\":\"10.0.0.1:8080\","

@@ -36,8 +36,9 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The codes of the configuration problems that must clear after each injected fault. Other problem codes are
-     * checked only at the end of the scenario, because an earlier step may have caused them.
+     * The problem codes that no node may report once an injected fault is over. All of them concern the configuration
+     * or the stored state. Other problems may be left over from an earlier step of the scenario, so they are checked
+     * only when the scenario ends.
      */
     private static final Set<String> ALARMS = Set.of(
             "reload_failed",
@@ -190,8 +191,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     /**
      * Applies an unwanted configuration on one node, and rolls it back on another node with {@code undo}.
      *
-     * <p>With {@code ROLLBACK_WITHOUT_DNS}, the earlier configuration contains a host name. The unwanted change removes
-     * that name from /etc/hosts. So the rollback restores a name that no longer resolves.
+     * <p>The fault {@code ROLLBACK_WITHOUT_DNS} makes the rollback harder. The original configuration then uses a host
+     * name, and the test deletes that name from /etc/hosts before the rollback.
      */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);

@@ -133,8 +133,9 @@ final class Bgp implements Steering {
         long vips = scenario.services().stream()
                 .mapToLong(service -> service.families().size())
                 .sum();
-        // Count the routes to NAT source addresses that each node announces. Per address family, there is one route to
-        // the source network. If a proxy uses full NAT, there is a second route, to the node's own source address.
+        // Count the routes for NAT source addresses. For each address family, a node announces:
+        // - one route to the source network;
+        // - one route to its own source address, but only if a proxy uses full NAT.
         boolean hasFullNat = scenario.services().stream().anyMatch(service -> service.has(Feature.FULL_NAT));
         long sources = scenario.has(Feature.SOURCE_NETWORKS) ? Family.values().length * (hasFullNat ? 2L : 1L) : 0;
         OPERATIONS_SUCCEED.await(CONVERGENCE, () -> {

@@ -42,9 +42,9 @@ import java.util.stream.Stream;
 /**
  * Writes the configuration file of a scenario.
  *
- * @param lists the access list files; empty until the first file fault is injected (see {@link Accidents})
- * @param hasNamedSource whether each proxy has a source route that selects its clients by host name. The name is listed
- *     in /etc/hosts only while this flag is true
+ * @param lists the files that hold the access lists; empty until {@link Accidents} first creates them
+ * @param hasNamedSource if true, each proxy has a source route that selects its clients by host name, and /etc/hosts
+ *     lists that name
  */
 record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
 
@@ -60,7 +60,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The address that a source route's host name resolves to. It belongs to no client. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
-    /** The configurations that reloads and revisions switch between. */
+    /** The variants of the configuration. A test switches between them with a reload or a revision. */
     enum Version {
         FIRST,
         SERVER_REMOVED,
@@ -202,9 +202,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
                                 service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
-            // Some test services fill a server's backlog or make it send RSTs on purpose. The circuit breaker counts
-            // the resulting SYN retries and the RSTs as errors. So these services need a high threshold, or the
-            // breaker would take their healthy servers out of use.
+            // With SMALL_BACKLOG, clients have to retransmit SYNs. With SERVER_RESETS, the server sends RSTs on
+            // purpose. The circuit breaker counts both as errors. So a service with either feature needs a high
+            // threshold, or the breaker would take its healthy servers out of use.
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
@@ -263,9 +263,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // One target file lists several servers, but must appear in the configuration only once. So
-                        // only one server adds the file: server 2 in the source route, and otherwise server 0. Server 1
-                        // is unsuitable, because Version.SERVER_REMOVED omits it.
+                        // Several servers share one target file, which the configuration must name only once. So keep
+                        // the entry of only one server. That is server 2 for the source route, and server 0 for other
+                        // routes. Server 1 cannot be used, because Version.SERVER_REMOVED omits it.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -13,8 +13,8 @@ import java.util.Optional;
 final class Counts {
 
     /**
-     * How long to wait for the nodes' connection counts to match the servers' sockets. After a failover, a node needs
-     * this long to probe the connections that it took over, and so to learn which of them have closed.
+     * How long to wait for the nodes' connection counts to match the servers' sockets. After a failover, a node probes
+     * the connections that it took over, to find out which have closed. That can take this long.
      */
     private static final Duration SETTLING = Duration.ofSeconds(25);
 

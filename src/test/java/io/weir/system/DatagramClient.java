@@ -17,8 +17,8 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The client of a UDP flow. It sends either one request, or requests for about five seconds. Like a DNS resolver, it
- * retransmits a request that gets no answer.
+ * The client of a UDP flow. It either sends a single request, or keeps sending requests for about five seconds. Like a
+ * DNS resolver, it retransmits a request that gets no answer.
  */
 final class DatagramClient implements Runnable {
 

@@ -252,8 +252,8 @@ enum Feature {
     }
 
     /**
-     * Whether this feature makes Weir refuse the given connection. A feature may refuse only some of a service's
-     * connections, never all of them.
+     * Whether this feature makes Weir refuse the given connection. Every feature must let at least some of a service's
+     * connections through.
      */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {

@@ -174,8 +174,9 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Do not check table-based persistence for LISTED_CLIENTS, which test the access lists. Such a client may open
-        // several connections at once before it has a table entry, and those can reach different servers.
+        // The clients in LISTED_CLIENTS exist to test the access lists. Do not check table-based persistence for them.
+        // Such a client may open several connections at once before it has a table entry, and these connections can
+        // reach different servers.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -194,8 +195,8 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the two connections may have different targets. They may if the set of targets changed at a critical
-     * time. That time starts when the earlier connection begins, and ends when both connections have a target.
+     * Whether the two connections may have different targets. They may if the set of targets changed after the earlier
+     * connection began, but before both connections had a target.
      *
      * <p>The earlier connection can get its target last. With SNI routing, a silent client gets a target only when the
      * wait for its TLS ClientHello times out.

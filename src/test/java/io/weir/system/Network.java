@@ -233,8 +233,8 @@ final class Network {
     }
 
     /**
-     * Deletes the links of a node that is unplugged. Close the sockets on the node first: an idle socket can keep a
-     * cached route to the device, and the kernel then waits for that socket before it finishes the deletion.
+     * Deletes the links of an unplugged node. The caller must first close the node's sockets. Otherwise the kernel may
+     * delay the deletion, because an idle socket can hold a cached route that refers to the link.
      */
     void deleteLinks(int node) {
         changeLinks(node, "ip link delete %s");

@@ -101,7 +101,7 @@ final class Node {
     void configure(Configuration configuration) {
         lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl"), file("hook")));
         dnsRecords = configuration.dnsRecords();
-        // The DNS server on 127.0.0.1 is absent or forwards nothing, so the lookup of an unknown name fails at once.
+        // Make lookups of unknown names fail at once. If a DNS server runs on 127.0.0.1, it does not forward queries.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
     }

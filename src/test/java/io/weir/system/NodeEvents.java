@@ -145,10 +145,10 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // The goal is that the clients send to one master and the servers to the other. At this point, all hosts
-            // send to the second master, because it announced the VIPs last. So make either the clients' side or the
-            // servers repeat their ARP requests, which lets them switch masters. If both sides did, they would get the
-            // same replies and pick the same master again.
+            // Try to make the clients send to one master, and the servers to the other. Right now, all hosts send to
+            // the second master, because it announced the VIPs last. A host can switch masters if it repeats its ARP
+            // request. So expire the neighbour entries on one side only: either the clients' side or the servers. If
+            // both sides asked again, they would get the same replies and pick the same master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Waits until the nodes report that a server is out of use or back in use. The wait has a deadline, and connections may
- * fail while it lasts. After the wait, the test expects new connections to avoid or reach the server as reported.
+ * Waits until the nodes report that a server is out of use or back in use. The wait has a deadline. Connections may
+ * fail during the wait. Afterwards, tests expect new connections to go only to servers that are in use.
  */
 record Pools(Site site) {
 

@@ -34,9 +34,9 @@ final class RebalanceEvent {
     private static final int EXTRA = 24;
 
     /**
-     * The number of connections per node at which the test expects a rebalance to reset some connections. They are
-     * counted after the test has closed all connections of one server. With fewer connections, Weir may consider the
-     * service balanced, because it tolerates a difference of one connection.
+     * The test closes all connections of one server, and then counts a service's remaining connections. If there are at
+     * least this many per node, the rebalance must reset some connections. With fewer, Weir may consider the service
+     * balanced, because it tolerates a difference of one connection.
      */
     private static final int ENOUGH = 6;
 
@@ -68,7 +68,7 @@ final class RebalanceEvent {
                 awaitPlanStatus(node, service, isRefused(service) ? 409 : 200);
             }
         }
-        // Skip the services in which server 1 is a backup. They use only one server, so there is nothing to rebalance.
+        // Skip the services in which all servers except server 0 are backups. One server alone cannot be rebalanced.
         List<Service> services = site.scenario.services().stream()
                 .filter(service -> !isRefused(service) && !service.isBackup(1))
                 .toList();
@@ -201,9 +201,11 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns this event's connections to the proxy that have been open on the VRRP master since {@code time}. Skips
-     * the connections whose client runs on a node. With BGP, the test cannot tell which node carries which connection,
-     * so the list is empty.
+     * Returns the connections in {@code extra} that belong to this proxy and have stayed open since {@code time}. Omits
+     * connections whose client runs on a node.
+     *
+     * <p>With VRRP, all returned connections pass through the master. With BGP, the test cannot tell which node carries
+     * a connection, so this method returns an empty list.
      */
     private List<Connection> keptSince(double time, String proxy) {
         return extra.stream()

@@ -24,7 +24,7 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     /**
      * Describes the first error in the report.
      *
-     * @param reset the connections that the node has named in its progress reports
+     * @param reset the connections that the node has reset, according to its progress reports
      * @param kept connections that were open on the node during the whole rebalance
      */
     Optional<String> error(List<Connection> reset, List<Connection> kept) {

@@ -44,9 +44,9 @@ record ServerEvents(Site site, History history, int server) {
         Period changes = changes();
         Period ending = mayEnd(ends);
         // New connections may be refused in three periods:
-        // - "down": until the server returns, if the service has no health check and no retry is possible.
-        // - "undetected": until the health checks notice the failure, if no retry is possible.
-        // - At the moment of the failure, in every service, because the server's accept queue is lost.
+        // - "down" lasts until the server returns. It applies if there is neither a health check nor a retry.
+        // - "undetected" lasts until the health checks notice the failure. It applies if there is no retry.
+        // - The third is the moment of the failure. It always applies, because the server's accept queue is lost.
         Period down =
                 history.begin(Rule.MAY_BE_REFUSED, one -> !one.plan.service().has(HEALTH_CHECK) && !isRetried(one));
         Period undetected = history.begin(Rule.MAY_BE_REFUSED, one -> !isRetried(one));

@@ -97,7 +97,7 @@ final class Site {
         server(service, number).listen(host);
     }
 
-    /** Whether the VIPs are currently reachable for test clients on this node's own host. */
+    /** Whether a test client that runs on this node's host can currently reach the VIPs. */
     boolean isInService(Node node) {
         return inService.contains(node);
     }

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 record TargetFiles(Site site) {
 
-    /** The test events that {@link #changeAround} combines with a change of the target files. */
+    /** The test events that run while the target files are missing. See {@link #changeAround}. */
     static final Set<Feature> EVENTS =
             Set.of(Feature.KILL, Feature.RESTART, Feature.POWER_OFF, Feature.STANDBY, Feature.PLANNED_REBOOT);
 

@@ -79,8 +79,9 @@ final class Traffic implements AutoCloseable {
     }
 
     /**
-     * Opens connections from the two clients that test the access lists. The blocked client tries on every call, so
-     * that the test notices if Weir admits that client even briefly.
+     * Opens connections from the two clients that test the access lists. The blocked client tries to connect each time,
+     * and the other client only sometimes. The frequent tries let the test notice if Weir admits the blocked client
+     * even briefly.
      */
     private synchronized void openListed(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {

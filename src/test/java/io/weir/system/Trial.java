@@ -72,8 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while, to check that no connection fails. The wait must be longer than
-     * {@code History.LEAD_SECONDS}, because the test excuses failures for that long before each disruptive event.
+     * Lets traffic run for a while, to check that no connection fails. The test ignores failures in the last
+     * {@code History.LEAD_SECONDS} before a disruptive event, so this wait must be longer than that.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());

@@ -84,11 +84,14 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Makes a host resolve the VRRP addresses again while both nodes are master. First waits until the host's neighbour
-     * entries point to {@code announcer}, the node that has just claimed the addresses. Then deletes those entries.
+     * Deletes the host's neighbour entries for the VRRP addresses, so that the host must resolve them again. Use this
+     * while both nodes are master.
      *
-     * <p>"ip neighbour flush" is unsuitable, because it repeats until the table is empty. A busy host could then send a
-     * second ARP request, which both masters would answer.
+     * <p>The entries are deleted one by one, because "ip neighbour flush" repeats until the table is empty. On a busy
+     * host, the repetition could cause a second ARP request, which both masters would answer.
+     *
+     * @param announcer the node that has just claimed the addresses. Before deleting, this method waits until the
+     *     entries point to that node
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

@@ -36,7 +36,7 @@ public final class BpfElf {
 
     private record Symbol(String name, int type, int section, int value, int size) {}
 
-    /** One slot of eight bytes, with the fields of RFC 9669. */
+    /** An eight-byte BPF instruction. RFC 9669 defines the fields. */
     public record Instruction(int opcode, int destination, int source, int offset, int immediate) {}
 
     /**

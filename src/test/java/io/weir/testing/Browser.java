@@ -93,7 +93,7 @@ public final class Browser implements AutoCloseable {
         return post("/goog/cdp/execute", Map.of("cmd", command, "params", parameters));
     }
 
-    /** Sets the window size and the colour scheme of the next pages. */
+    /** Sets the window size, and selects the dark or the light colour scheme. */
     public void look(int width, int height, boolean dark) {
         this.width = width;
         devTools(

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds network namespaces, pins and files of test processes that were killed before they could clean up. Their names have the
- * form PREFIX-PID or PREFIX-PID-MORE.
+ * Finds the network namespaces, BPF pins and files that killed test processes have left behind. These leftovers have
+ * names of the form PREFIX-PID or PREFIX-PID-MORE.
  */
 public final class Leftovers {
 

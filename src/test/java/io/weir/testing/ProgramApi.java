@@ -99,7 +99,8 @@ public final class ProgramApi {
                         Arrays.stream(type.getDeclaredClasses()))
                 .filter(kind -> Modifier.isPublic(kind.getModifiers()))
                 .map(kind -> name(type) + " has " + name(kind));
-        // List record components too: a record pattern names all of them, so adding one breaks source compatibility.
+        // A record's components are part of the API. A record pattern must list all components, so a new component
+        // breaks source compatibility.
         Stream<String> components = Stream.ofNullable(type.getRecordComponents())
                 .map(all -> Arrays.stream(all)
                         .map(RecordComponent::getName)

@@ -48,7 +48,7 @@ public final class Seed {
         return new Random(new SplittableRandom(seed).nextLong());
     }
 
-    /** Reduces a number of random test cases for CI and for quick runs. Other runs get the full number. */
+    /** Returns how many random test cases to run. CI and quick runs get a fraction; other runs get all cases. */
     public static int thinned(int cases) {
         return Math.ceilDiv(cases, THINNING);
     }

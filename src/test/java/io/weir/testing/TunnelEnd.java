@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Terminates IPIP tunnels and GUE tunnels to port 6080, on kernels that lack the tunnel modules. */
+/** Decapsulates IPIP packets and GUE packets (UDP port 6080). Used on kernels that lack the tunnel modules. */
 public final class TunnelEnd {
 
     private static final String UNWRAP = """

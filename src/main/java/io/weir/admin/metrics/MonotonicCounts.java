@@ -8,10 +8,10 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * Keeps published counters from decreasing. The data path keeps a target's counters in an array slot, and they restart
- * at 0 when the target moves to another slot. This class adds the old slot's last values to the published counters.
+ * Keeps published counters from decreasing. The data path stores a target's counters in an array slot. If the target
+ * moves to another slot, its counters restart at 0. This class then adds the old slot's last values to the new ones.
  *
- * <p>A row is a set of related counters. If any counter in a row decreases, the whole row is treated as reset.
+ * <p>The counters of one slot are called a row. If any counter in a row decreases, the whole row is treated as reset.
  *
  * @param <K> the key of a published counter, for example a target
  * @param <S> the data path's slot for the counter; a key can have several slots at once

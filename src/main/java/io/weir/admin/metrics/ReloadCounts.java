@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** Counts the reloads of the configuration by result since the node was started. */
+/** Counts the configuration reloads since the node was started. Each {@link Result} has its own counter. */
 public final class ReloadCounts {
 
     public enum Result {

@@ -183,8 +183,8 @@ final class TrafficMetrics {
     }
 
     /**
-     * Merges two maps. The result is kept between scrapes, so it uses {@code Map.copyOf} to save memory: with the usual
-     * single entry, a HashMap would be five times as large.
+     * Merges two maps. The result stays in memory between scrapes and usually has only one entry. For one entry,
+     * {@code Map.copyOf} needs a fifth of the memory of a HashMap.
      */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         Map<S, long[]> union = new HashMap<>(earlier);
@@ -192,7 +192,10 @@ final class TrafficMetrics {
         return Map.copyOf(union);
     }
 
-    /** Resolves the data path's proxy ID and target index. Returns empty if the proxy or target no longer exists. */
+    /**
+     * Converts the data path's proxy ID and target index to a proxy name and a target endpoint. Returns empty if the
+     * proxy or target no longer exists.
+     */
     private static Optional<ProxyTarget> target(Place place, Snapshot snapshot, Map<Integer, Endpoint> targets) {
         return Optional.ofNullable(snapshot.proxyNames().get(place.proxy()))
                 .flatMap(proxy -> Optional.ofNullable(targets.get(place.target()))

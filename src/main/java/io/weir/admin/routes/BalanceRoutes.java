@@ -31,8 +31,8 @@ record BalanceRoutes(ManagedNode node) {
     }
 
     /**
-     * @param perSource the limit per client (per /64 for IPv6); null for no limit
-     * @param perBackend the limit per target; null for no limit
+     * @param perSource the limit per client (per /64 for IPv6); empty (null in JSON) for no limit
+     * @param perBackend the limit per target; empty (null in JSON) for no limit
      */
     record RateLimitsView(Optional<RateView> perSource, Optional<RateView> perBackend) {}
 

@@ -19,8 +19,9 @@ public record ConfigRoutes(ManagedNode node) {
     public record ReloadView(boolean success, String message, List<Change> changes) {}
 
     /**
-     * The access lists in the response of {@code GET config}, for clients that need nothing else of it. The node writes
-     * that response from the declarations of the configuration keys, so the component names must match those keys.
+     * The part of the {@code GET config} response that describes the access lists. Clients use this record to parse
+     * only that part. The JSON fields of the response are named after the configuration keys, so the record's
+     * components must have the same names.
      */
     public record AccessListsView(List<ProxyListsView> proxies) {
 

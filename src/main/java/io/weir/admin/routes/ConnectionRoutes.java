@@ -40,10 +40,10 @@ public record ConnectionRoutes(ManagedNode node) {
      * @param target the target's address; null if the target was removed
      * @param source the source address and port that the target sees; null if they are the client's
      * @param helloRead whether the connection came through a listener with SNI routes
-     * @param sniRoute the matched SNI route; null if none matched, the connection began on another node, or the route
-     *     was removed
-     * @param packetsForward packets from client to target; null without statistics
-     * @param packetsReverse packets from target to client; null without statistics
+     * @param sniRoute the matched SNI route; null if none matched. Also null if the connection began on another node,
+     *     or if the route was removed
+     * @param packetsForward packets from client to target; null if statistics are disabled
+     * @param packetsReverse packets from target to client; null if statistics are disabled
      */
     @JsonSerialize(using = ConnectionSerializer.class)
     public record ConnectionView(
@@ -95,7 +95,8 @@ public record ConnectionRoutes(ManagedNode node) {
      * @param proxy the proxy's name; null if the proxy was removed
      * @param target the target's address; null if none was chosen
      * @param failure the kind of failure, as in {@code lb_failed_connections_total}
-     * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
+     * @param reason more detail from the data path, if any. For example, {@code retried} means that the connection was
+     *     retried on another target
      * @param pending true if the handshake has not timed out yet, and so is not yet counted as a failure
      */
     public record FailedView(

@@ -77,9 +77,10 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
     }
 
     /**
-     * The heartbeat event of a trace.
+     * The heartbeat event of a trace. The CLI parses every trace event into this record, to find out whether the event
+     * is a heartbeat.
      *
-     * @param omitted the number of packets that were skipped so far; empty if a packet event is read as this record
+     * @param omitted the number of packets that were skipped so far; empty if the event is not a heartbeat
      */
     public record OmittedView(Optional<Long> omitted) {}
 

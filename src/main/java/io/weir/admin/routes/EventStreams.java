@@ -136,8 +136,8 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<Sourced<FlowEvent>> flows;
 
         /**
-         * Events that are held back until all pending route changes are sent. A route change can cause such an event,
-         * and the client must see the change first.
+         * Events that are held back until all pending route changes are sent. An event may be the result of a route
+         * change, and the client must see the cause before the result.
          */
         private final List<Notice> held = new ArrayList<>();
 

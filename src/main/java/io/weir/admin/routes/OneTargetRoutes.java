@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
-/** HTTP routes that change one target of a proxy's default group, each as a new configuration revision. */
+/** HTTP routes that change one target of a proxy's default group. Each change creates a configuration revision. */
 record OneTargetRoutes(ManagedNode node) {
 
     private static final String PATH = "proxies/{name}/targets/{target}";

@@ -52,7 +52,10 @@ public final class Request implements AutoCloseable {
         leases.add(admission.reload());
     }
 
-    /** Reserves heap memory for a response that lists all targets. Throws {@link HttpError} if the wait times out. */
+    /**
+     * Reserves heap memory for a response that lists all targets. Waits until enough memory is free, and throws
+     * {@link HttpError} on timeout.
+     */
     void admitRows() {
         leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
     }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  */
 public final class RequestMemoryLimits {
 
-    /** How long a request waits for free heap memory. This is longer than a reload of the largest configuration. */
+    /** How long a request waits for free heap memory. Even the largest configuration reloads in less time. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** The maximum heap bytes that parsing needs per byte of a JSON request body. */

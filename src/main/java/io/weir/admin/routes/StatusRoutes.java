@@ -49,7 +49,7 @@ public final class StatusRoutes {
         this.sources = new SharedRead<>(node.sources(), OLDEST_VERDICTS, System::nanoTime);
     }
 
-    /** @param change whether the caller may make changes, or may only read */
+    /** @param change true if the caller may make changes; false if the caller has read-only access */
     record AccessView(boolean change) {}
 
     /** @param status always {@code ok} */
@@ -128,9 +128,9 @@ public final class StatusRoutes {
     }
 
     /**
-     * The source address that a proxy uses towards its targets.
+     * A source NAT address that a proxy uses for some of its targets.
      *
-     * @param address the source address; null for targets without a route
+     * @param address the source address; empty (null in JSON) if there is no route to these targets
      * @param targets the number of targets that see this address
      * @param why how the address was chosen
      */
@@ -251,8 +251,8 @@ public final class StatusRoutes {
     }
 
     /**
-     * Lists the host settings that block traffic. Most entries come from a cache. Only the entry for disabled IP
-     * forwarding comes from {@code outages}, the node's current problems, because those are more up to date.
+     * Lists the host settings that block traffic. Most entries come from a cache. The entries for disabled IP
+     * forwarding come from {@code outages} instead, because that list is more up to date.
      */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()

@@ -78,7 +78,8 @@ final class AdminListener {
         http.setSendDateHeader(true);
 
         if (tls.isPresent()) {
-            // Do not let Jetty reject (400) a host name that the certificate lacks. Checking names is the client's job.
+            // By default, Jetty answers 400 if the request's host name is not in the certificate. Disable that check,
+            // because verifying the name is the client's job.
             http.addCustomizer(new SecureRequestCustomizer(false));
         }
         // Jetty rejects these in a path by default, but the API needs them: encoded slashes (10.0.0.0%2F8), encoded

@@ -28,8 +28,8 @@ final class KeyGuesses {
     private static final int PER_SECOND = 1;
 
     /**
-     * The number of caller addresses that are tracked. When the table is full, the least recently seen is evicted. An
-     * attacker with more addresses can evade the limit, but that is true for any table size.
+     * The number of caller addresses that are tracked. When the table is full, the address that was seen least recently
+     * is evicted. An attacker with more addresses can evade the limit, but that is true for any table size.
      */
     private static final int ADDRESSES = 4096;
 
@@ -97,9 +97,9 @@ final class KeyGuesses {
     }
 
     /**
-     * Checks the key of a caller on this host. Local callers are never locked out: behind a local HTTP proxy, all users
-     * have the same address as the operator. Instead, their key checks are queued and limited to 100 per second in
-     * total.
+     * Checks the key of a caller on this host. Local callers are never locked out. Behind a local HTTP proxy, all users
+     * share one address, so a lockout would also block the operator. Instead, the key checks of local callers are
+     * queued and limited to 100 per second in total.
      */
     Grant grantThrottled(String key, ApiKeys keys) {
         throttle.lock();

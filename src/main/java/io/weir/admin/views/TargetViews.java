@@ -48,7 +48,8 @@ public final class TargetViews {
      * The health and weight of one target.
      *
      * @param targetId the address and port, or the host name and port while the name is unresolved
-     * @param destination the target as configured; for a discovered target, its source, such as {@code file:web.json}
+     * @param destination the target as configured; for a discovered target, where it was found, such as
+     *     {@code file:web.json}
      * @param name the target's {@code :name}, or null
      * @param source the prefix or host name of the target's source route, or null
      * @param sniHostname the server name of the target's SNI route, or null
@@ -65,7 +66,8 @@ public final class TargetViews {
      * @param openConnections the connections that count against the target's limit; null without a limit
      * @param discovered whether the target comes from a file or from SRV records
      * @param checkDurationMs the duration of this node's last check, passed or failed; null if there is none
-     * @param down whether the target is unhealthy and not forced up, is forced down, or has an open circuit
+     * @param down true in three cases: the target is forced down; its circuit is open; or it is unhealthy and not
+     *     forced up
      * @param downtimeMs the total time that the target has been down since the node started
      * @param lastChangeMs the time since {@code down} last changed; null if the target has never been down
      */

@@ -23,7 +23,7 @@ public final class Views {
 
     /**
      * @param targetId the address or host name and the port, as configured
-     * @param address the target's address; null while its host name is unresolved
+     * @param address the target's address; empty (null in JSON) while its host name is unresolved
      * @param weight the configured weight
      * @param effectiveWeight the current weight
      * @param reason the reason for the effective weight
@@ -57,7 +57,7 @@ public final class Views {
             List<SniRouteView> sniRoutes) {}
 
     /**
-     * @param mode the attachment mode; null if the data path is not attached
+     * @param mode the attachment mode; empty (null in JSON) if the data path is not attached
      * @param why the reason for that mode, or for not being attached
      */
     public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}

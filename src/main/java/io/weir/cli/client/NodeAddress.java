@@ -170,7 +170,9 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // omit the cause: it shows the file name, which might be the key itself
+        } catch (NoSuchFileException missing) {
+            // The user may have entered the secret key in place of the file name. So do not attach the original
+            // exception, whose message contains that name.
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(

@@ -44,7 +44,7 @@ public final class NodeClient {
     private static final String API = "/api/v1/";
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The response timeout. It exceeds the longest health check, because a request may have to wait for one. */
+    /** The response timeout. It allows for a request that has to wait for the slowest possible health check. */
     static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(75);
 
     private static final int PREFIX_BYTES = 256;
@@ -173,8 +173,8 @@ public final class NodeClient {
     }
 
     /**
-     * Sends a POST. Returns empty if the node reports that the change was already made. That case is recognized by the
-     * error code in the body, because other errors, such as a full table, have the same HTTP status.
+     * Sends a POST. Returns empty if the node answers that the change was already made (error code "not-now"). The HTTP
+     * status is not enough to detect this, because other errors, such as a full table, have the same status.
      */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         return unless("not-now", send("POST", API + path, Optional.of(body)));

@@ -32,7 +32,10 @@ public final class NodeOrPins {
     /** Whether -c names a configuration file to validate, rather than the file of the running node. */
     private boolean checksFile;
 
-    /** Takes the positional argument as the configuration file to validate. Throws if -c names another file. */
+    /**
+     * Selects the configuration file to validate, which the user gave as a positional argument. Throws if the option -c
+     * names a different file.
+     */
     public void config(FileArgument argument) {
         node.config(argument);
         checksFile = true;

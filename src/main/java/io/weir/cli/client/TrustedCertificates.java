@@ -72,8 +72,8 @@ final class TrustedCertificates {
     }
 
     /**
-     * Accepts a single certificate, which is compared byte by byte. The handshake proves that the server has its
-     * private key.
+     * Accepts only one certificate, which is compared byte by byte. The TLS handshake proves that the server has the
+     * matching private key.
      */
     private static final class Pinned extends X509ExtendedTrustManager {
 

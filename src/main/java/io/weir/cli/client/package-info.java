@@ -1,5 +1,5 @@
 /**
- * Finds the node or the pinned data path for a command, from options, the environment and the configuration file, and
- * calls the node's admin API. Does not depend on any command.
+ * Finds the node or the pinned data path that a command should use, and calls the node's admin API. The location comes
+ * from command-line options, the environment or the configuration file. This package does not depend on any command.
  */
 package io.weir.cli.client;

@@ -73,8 +73,9 @@ final class BgpOptions {
     }
 
     /**
-     * Converts a joining node's NAT source addresses to the form of --source-address, such as 10.9.0.2/28. All nodes
-     * must use the same {@code :source-networks}, so the prefix length is taken from the cluster's configuration.
+     * Appends a prefix length to each NAT source address of a joining node: 10.9.0.2 becomes 10.9.0.2/28, for example.
+     * This is the format of --source-address. The length comes from the inviting node's {@code :source-networks},
+     * because that setting must be the same on all nodes.
      *
      * @param ofPeer the configuration text of the node that sent the invitation
      */

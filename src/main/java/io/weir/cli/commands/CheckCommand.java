@@ -56,9 +56,9 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // The package's install script searches this output for the words "no proxy", so ConfigurationSummary must
-            // print them for a configuration without proxies. If the script finds them while a data path is attached,
-            // it does not start the service. Starting it would remove the proxies that are serving traffic.
+            // For a configuration without proxies, this output must contain "no proxy" (see ConfigurationSummary).
+            // The install script packaging/lifecycle.sh searches for that text. Starting Weir with no proxies would
+            // interrupt the traffic of an attached data path, so the script does not start Weir in that case.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

@@ -33,8 +33,8 @@ final class CloudOptions {
     }
 
     /**
-     * Returns the path of the --address-hook program. Special characters are rejected, because the path is written
-     * without escaping into the configuration file and into the setup command for the peer.
+     * Returns the path of the --address-hook program. The path is inserted into the configuration file and into the
+     * setup command for the peer. It is not escaped there, so special characters are rejected.
      */
     private static String path(String program) {
         refuseIf(

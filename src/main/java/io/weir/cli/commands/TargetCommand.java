@@ -83,8 +83,9 @@ final class TargetCommand extends NodeCommand {
     }
 
     /**
-     * Fails with a hint if the user gave only a host, but the configured target also has a port. That mistake is
-     * likely, because {@code weir drain} accepts a bare host. The command would otherwise report an unknown target.
+     * Fails with a hint if the user gave only a host, but the configured target also has a port. Without this check,
+     * the command would only say that the target is unknown. Users are likely to omit the port, because
+     * {@code weir drain} accepts a bare host.
      */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);

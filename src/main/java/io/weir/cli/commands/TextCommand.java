@@ -37,7 +37,10 @@ abstract class TextCommand extends NodeCommand {
 
     private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
-    /** Captures control characters between EDN tokens as group 1. Matches strings and comments only to skip them. */
+    /**
+     * Finds control characters between EDN tokens, and captures them as group 1. The pattern also matches whole strings
+     * and comments, so that control characters inside those are not captured.
+     */
     private static final Pattern CONTROL_AS_BLANK =
             Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
 
@@ -73,7 +76,8 @@ abstract class TextCommand extends NodeCommand {
     /**
      * Applies the configuration in the file. Returns true if it was applied, or if it would change nothing.
      *
-     * @param isRestore whether to apply the file even if the cluster's configuration has changed since its download
+     * @param isRestore whether to apply the file even if the cluster's configuration has changed since the file was
+     *     downloaded
      */
     final boolean apply(NodeClient node, Path file, String name, boolean isRestore) {
         String text = Failures.ofConfig(() -> ConfigFile.revisionText(file));
@@ -113,8 +117,8 @@ abstract class TextCommand extends NodeCommand {
     }
 
     /**
-     * Returns a warning for each access list that a backup names but does not contain. This is not an error, because
-     * backups from earlier versions contain no lists.
+     * Returns a warning for each access list whose contents are missing from a backup. A missing list is not an error,
+     * because earlier Weir versions did not include lists in backups.
      */
     private static List<String> missingListWarnings(NodeClient node, String backup, String name) {
         List<Path> missing = Failures.ofConfig(() -> StoredList.missingIn(backup, name));

@@ -57,7 +57,10 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /** Waits for a line that matches. Fails with the last output if the process ends first or the wait times out. */
+    /**
+     * Waits for a matching line of output. Throws if the process ends first or the wait times out. The error message
+     * includes the process's last output.
+     */
     String await(Predicate<String> wanted) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
         try {

@@ -23,10 +23,10 @@ import java.util.stream.Stream;
  * A target of a proxy.
  *
  * @param configured the address and port as configured, which identify the target in the admin API
- * @param endpoint the address and port to which {@code weir doctor} connects from this host's own address
- * @param forClients the address and port that get the clients' connections. Normally this equals {@code endpoint}. If
- *     the target has no configured port, {@code forClients} has the listener's port, while {@code endpoint} prefers the
- *     health check's port.
+ * @param endpoint the address and port to which {@code weir doctor} connects from this host's own address. If the
+ *     target has no configured port, the port is the health check's, or else the listener's
+ * @param forClients the address and port to which clients are forwarded. If the target has no configured port, the port
+ *     is the listener's
  */
 record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Proxy proxy) {
 

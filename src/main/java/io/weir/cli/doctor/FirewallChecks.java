@@ -14,7 +14,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Checks that the host's firewall accepts the packets of peers, of VRRP and of BFD. */
+/** Checks that the host's firewall accepts traffic from cluster peers, VRRP adverts and BFD packets. */
 final class FirewallChecks {
 
     private final Obstacles obstacles = Obstacles.ofThisHost();

@@ -62,7 +62,10 @@ public final class HostRequirements {
         return findings;
     }
 
-    /** Returns the problems that would keep Weir from starting on this host, no matter who starts it or from where. */
+    /**
+     * Returns the problems that would keep Weir from starting on this host. Problems that depend on the user or on the
+     * working directory are left out.
+     */
     public static List<String> startupErrors(Desired desired) {
         List<String> errors = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = desired.proxies().stream()
@@ -120,7 +123,7 @@ public final class HostRequirements {
         return refused;
     }
 
-    /** Reports the files that Weir would refuse to write, because other users could replace them. */
+    /** Reports unsafe file locations. Weir refuses to write a file if other users could replace it. */
     private static List<String> replaceable(Settings settings) {
         List<String> found = new ArrayList<>();
         Stream.concat(Stream.of(settings.pinPath()), ServiceChecks.writtenFiles(settings.control(), _ -> true))

@@ -31,8 +31,9 @@ record KeepalivedHostChecks(Path root) {
 
     /**
      * Matches a command that executes a script in /usr/libexec/keepalived. SELinux runs only these scripts unconfined.
-     * Other scripts stay in keepalived's SELinux domain, which may not read the BPF file system. "sh SCRIPT" does not
-     * match, because the shell only reads the script instead of executing it.
+     * Other scripts stay in keepalived's SELinux domain, where they cannot read the BPF file system.
+     *
+     * <p>The command "sh SCRIPT" does not match. It executes the shell, which only reads the script.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 

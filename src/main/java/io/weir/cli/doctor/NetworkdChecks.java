@@ -18,8 +18,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Checks whether systemd-networkd would remove a VIP. When it restarts, as after an upgrade or {@code netplan apply},
- * it removes all addresses that its own files do not list (systemd.network(5), KeepConfiguration=).
+ * Checks whether systemd-networkd would remove a VIP. On a restart, systemd-networkd removes all addresses that are not
+ * in its own files (see KeepConfiguration= in systemd.network(5)). An upgrade or {@code netplan apply} can cause such a
+ * restart.
  *
  * @param root the root of the file system
  * @param indices looks up an interface's index by name
@@ -76,8 +77,8 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
 
     private static boolean keeps(String settings, IpAddress address) {
         String kept = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
-        // KeepConfiguration=static keeps only static addresses. keepalived and Weir mark IPv6 VIPs as deprecated, and
-        // systemd-networkd does not consider a deprecated address static.
+        // KeepConfiguration=static protects IPv4 VIPs, but not IPv6 VIPs. keepalived and Weir mark IPv6 VIPs as
+        // deprecated, and systemd-networkd does not treat a deprecated address as static.
         return kept.matches("(?i)yes|true|on|1")
                 || (kept.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address").anyMatch(value -> isAddress(value, address));

@@ -180,7 +180,8 @@ public final class PinnedStatus {
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
-        shares.putAll(ofFamily); // overwrite rather than sum, or a target in both families' tables could exceed 100%
+        // A target can be in both the IPv4 and the IPv6 table. Keep only one share, because the sum could exceed 100%.
+        shares.putAll(ofFamily);
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {

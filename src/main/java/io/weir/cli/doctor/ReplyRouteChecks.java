@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Checks to which routers BGP announces the source NAT prefixes. The targets' replies arrive through these routers, so
- * each router must be on the interface that leads to the targets.
+ * Checks that BGP announces the source NAT prefixes to the right routers. The targets' replies arrive through these
+ * routers, so each router must be on the interface that leads to the targets.
  */
 record ReplyRouteChecks(Desired desired, Network network) {
 
@@ -48,7 +48,7 @@ record ReplyRouteChecks(Desired desired, Network network) {
                 .toList();
     }
 
-    /** @param neighbor the router's address as BIRD prints it, which may end with a zone */
+    /** @param neighbor the router's address as BIRD prints it. It may end with an interface, as in fe80::1%eth1 */
     private Finding viaRouter(Cidr prefix, String neighbor) {
         String[] parts = neighbor.split("%", 2);
         Optional<String> arrival =

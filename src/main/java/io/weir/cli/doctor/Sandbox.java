@@ -12,7 +12,10 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Checks which files and ports Weir's systemd unit lets it use (systemd.exec(5)). Reports only definite problems. */
+/**
+ * Checks whether the systemd unit's restrictions (systemd.exec(5)) allow Weir to use a file or a port. Reports only
+ * definite problems.
+ */
 final class Sandbox {
 
     private static final Path CREDENTIALS = Path.of("/run/credentials");

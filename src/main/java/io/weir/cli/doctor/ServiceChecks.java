@@ -84,7 +84,8 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // If keepalived's notify FIFO already exists, keepalived may own it. So check the FIFO only if it is missing.
+        // Check keepalived's notify FIFO only if it is missing, because the service may then have to create it. An
+        // existing FIFO may belong to keepalived.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 

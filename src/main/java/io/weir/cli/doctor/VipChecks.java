@@ -168,7 +168,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         if (!vrrp.isUsed()) {
             return process.map(HeldVips::fileOf).map(this::compareWithoutFifo).orElse(List.of());
         }
-        // A container does not see the host's processes, but it does see keepalived's socket.
+        // Also look for keepalived's VRRP socket. In a container, the socket is visible but the process is not.
         if (process.isEmpty() && !hasVrrpSocket) {
             return List.of(
                     problem("keepalived is not running, so this host gets no VIP: systemctl enable --now keepalived"
@@ -185,7 +185,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
         findings.addAll(new FirewallChecks().adverts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
-        if (process.isPresent()) { // otherwise this is a container, which does not see the host's tools
+        // If keepalived's process is not visible, we are in a container and cannot see the host's tools either.
+        if (process.isPresent()) {
             findings.addAll(KEEPALIVED_HOST.missingScripts(file));
             findings.addAll(KEEPALIVED_HOST.announcementTools(file, desired));
         }

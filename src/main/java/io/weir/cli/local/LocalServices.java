@@ -284,8 +284,8 @@ public final class LocalServices implements CommandServices {
                 AdminServer.requireFiles(admin);
             }
             CarrierThreadWatch.start(new Scheduler()); // never stopped, because it must also run during shutdown
-            // Starting the node waits for the kernel to zero the BPF maps. Meanwhile, load the admin server's classes
-            // on another CPU.
+            // While the node starts, this thread waits for the kernel to zero the BPF maps. Use that time to load the
+            // admin server's classes on another CPU.
             CompletableFuture<Void> classes = admin.enabled()
                     ? CompletableFuture.runAsync(
                             AdminServer::loadClasses,

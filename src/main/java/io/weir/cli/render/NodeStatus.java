@@ -69,7 +69,7 @@ public record NodeStatus(
         };
     }
 
-    /** Returns a note if the node uses VRRP but is not a master, which explains why it has no traffic. */
+    /** Returns a note if the node uses VRRP but is not a master. The note explains why the node has no traffic. */
     public static Optional<String> backupNote(NodeClient node) {
         try {
             List<VipView> vips =
@@ -87,8 +87,8 @@ public record NodeStatus(
     }
 
     /**
-     * Requests the status as JSON. It has the fields of {@link io.weir.cli.StatusView}, plus those of the admin API.
-     * The responses stay JSON, so that the fields that newer nodes add are printed too.
+     * Requests the status as JSON. The result has the fields of {@link io.weir.cli.StatusView}, plus those of the admin
+     * API. The responses are not converted to Java records, because that would lose any fields that a newer node adds.
      */
     public static ObjectNode json(NodeClient client) {
         Supplier<JsonNode> health = client.getAsync("health", CliJson::tree);

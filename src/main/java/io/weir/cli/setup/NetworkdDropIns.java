@@ -17,8 +17,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Generates the drop-in files that stop systemd-networkd from removing Weir's addresses and routes when it restarts, as
- * after an upgrade or {@code netplan apply}. networkd reads the files at that restart, so it needs no reload now.
+ * Generates drop-in files for systemd-networkd. Without them, networkd removes Weir's addresses and routes when it
+ * restarts, for example after an upgrade or {@code netplan apply}. networkd reads the files when it restarts, so there
+ * is no need to reload it after writing them.
  */
 final class NetworkdDropIns {
 
@@ -34,8 +35,8 @@ final class NetworkdDropIns {
     private final Map<Path, String> files = new TreeMap<>();
 
     /**
-     * Finds the interface drop-ins that an earlier setup wrote, and plans to reduce each to its header comment. This
-     * removes the addresses of the earlier setup.
+     * Starts with an empty version of each interface drop-in that an earlier {@code weir setup} wrote. The empty
+     * version has only the header comment, so the old addresses are dropped from the file.
      */
     NetworkdDropIns(Path etc) {
         this.etc = etc;

@@ -138,7 +138,7 @@ public final class SetupFiles {
             return !attributes.group().equals(group)
                     || !attributes.permissions().contains(PosixFilePermission.GROUP_READ);
         } catch (IOException absent) {
-            return false; // the file or the package's group does not exist
+            return false; // the file or the service's group does not exist
         }
     }
 
@@ -204,8 +204,8 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // Skip this check on a host that is joining a cluster, where "keys" is present. Such a host will run the
-        // cluster's configuration, which may differ from this file.
+        // If "keys" is present, this host is joining a cluster. It will run the cluster's configuration, which may
+        // differ from this file, so skip the check.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }

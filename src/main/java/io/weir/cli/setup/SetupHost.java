@@ -81,7 +81,8 @@ public final class SetupHost implements Network {
             Optional<Neighbours.Entry> cached = entry.get();
             if (cached.filter(one -> one.isFixed() || one.isManaged() || one.isLearned())
                     .isPresent()) {
-                // Do not probe these special neighbour entries. A probe would turn them into ordinary dynamic entries.
+                // Do not probe a permanent entry, or one that the kernel or a program keeps up to date. A probe would
+                // turn it into an ordinary dynamic entry.
                 return cached.get().confirmed().isPresent();
             }
             if (cached.filter(one -> !one.isUnresolved()).isPresent()) {
@@ -98,7 +99,8 @@ public final class SetupHost implements Network {
             }
             return true;
         } catch (KernelException notRoot) {
-            return false; // any user may run --dry-run, but only root can send the request
+            // Only root can probe a neighbour, but other users may run "weir setup --dry-run" too.
+            return false;
         }
     }
 

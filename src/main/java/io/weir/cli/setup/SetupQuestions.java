@@ -221,8 +221,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Creates the error for EOF on stdin. If the user has answered no prompt, the error names the missing command-line
-     * option.
+     * Creates the error for EOF on stdin. If the input ended before the first answer, the error names the command-line
+     * option that is missing.
      */
     private CommandFailure unanswered(Question question) {
         Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);

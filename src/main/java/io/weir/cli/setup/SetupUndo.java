@@ -60,8 +60,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Finds the state files that will be obsolete after the undo. If the restored configuration is invalid, it may
-     * still need the stored revisions and services, so those files are not returned.
+     * Finds the state files that will be obsolete after the undo. If the restored configuration cannot be loaded, it is
+     * unknown whether the stored revisions and services are still needed. Their files then do not count as obsolete.
      */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");
@@ -158,8 +158,9 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // keepalived may take the VIPs if its check script "weir-ready" succeeds. That script succeeds even if Weir has
-        // no proxies. So after the undo, this host could hold VIPs that nothing serves.
+        // The undo leaves keepalived.conf alone if setup did not write it. That file may let keepalived take the VIPs
+        // whenever the script "weir-ready" succeeds. The script succeeds even if Weir has no proxies. So after the
+        // undo, this host could hold VIPs that nothing serves.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."

@@ -81,8 +81,8 @@ public final class Switchover {
                         vrrp.filter(file -> file.addresses().contains(source)).isEmpty())
                 .filter(network::isTaken)
                 .toList();
-        // Refuse an address that another host already has. Make an exception if the peer already runs Weir. The peer
-        // may then be the VRRP master, and the master is supposed to have the source address.
+        // Refuse a source address that another host already has, unless the peer already runs Weir. Source addresses
+        // move with the VIPs, so such a peer may rightly have the address as the current VRRP master.
         if (!taken.isEmpty()
                 && peer.filter(other ->
                                 network.accepts(new Endpoint(other, Optional.empty(), Cluster.DEFAULT.bindPort())))
@@ -131,8 +131,10 @@ public final class Switchover {
     }
 
     /**
-     * Checks that a source address can move with the VIPs in a failover. Either keepalived or its {@code weir-vips}
-     * script must be able to move it. A single host without keepalived may use any of its own addresses.
+     * Checks that a source address can move with the VIPs in a failover. It can move in two ways: keepalived.conf lists
+     * the address, or the script {@code weir-vips} adds it to the master.
+     *
+     * <p>A single host without keepalived has no failover, so it may use any of its own addresses.
      */
     private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
         if (vrrp.map(file -> file.addresses().contains(source))
@@ -157,10 +159,10 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's static addresses, which are unsafe to use as VIPs. keepalived's {@code weir-vips} script
-     * would add such a VIP on the peer too, so both hosts would have it.
+     * Returns this host's static addresses: all of its addresses except keepalived's VIPs and the cluster address.
      *
-     * <p>The result omits keepalived's VIPs and this node's cluster address.
+     * <p>A static address is unsafe to use as a VIP. The script {@code weir-vips}, which keepalived runs, would add the
+     * address on the peer too, so both hosts would have it.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());

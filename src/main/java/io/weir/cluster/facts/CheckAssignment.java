@@ -60,7 +60,10 @@ final class CheckAssignment {
         return fingerprint != before;
     }
 
-    /** Hashes the text form of a health check. Its hashCode is unsuitable, because it differs between processes. */
+    /**
+     * Hashes a target and its health check as text. {@code hashCode()} is unsuitable, because its result differs
+     * between processes.
+     */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
         byte[] text =
                 (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);

@@ -104,9 +104,8 @@ public final class DrainWait {
     }
 
     /**
-     * Handles a peer's clean shutdown. The peer may only be restarting, so the other nodes take over its flows only
-     * after the delay {@link Replication#ABSENCE}. This delay is therefore added to the time that a drain waits for the
-     * peer.
+     * Handles a peer's clean shutdown. The peer may just be restarting, so the other nodes wait for
+     * {@link Replication#ABSENCE} before they take over its flows. A drain must therefore wait that much longer.
      */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class FactExchange {
 
-    /** After health sharing is re-enabled, this node waits at least this long for its peers to notice the change. */
+    /** The minimum delay between re-enabling health sharing and resending failed check results to the peers. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -45,7 +45,7 @@ public final class FactExchange {
     private final FactCounters counters = new FactCounters();
     private long nextExchange;
 
-    /** When to resend this node's failed health checks. A resend is scheduled when health sharing is re-enabled. */
+    /** When to resend the results of failed health checks to the peers. Set when health sharing is re-enabled. */
     private long repeatFailuresAt = Long.MAX_VALUE;
 
     /** @param interval the time between two periodic synchronizations with a peer */
@@ -139,7 +139,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // send the overrides to the local engine too, so that they replace any older queued ones
+        learned(facts); // also tell the local engine, whose queue may still hold older overrides
     }
 
     /** Stores a target's state. Returns false if the target is not configured here and the store is full. */
@@ -148,7 +148,7 @@ public final class FactExchange {
     }
 
     /**
-     * Sends an operator's decision about a target to all nodes. The decision overrides their state and health checks.
+     * Sends an operator's decision to all nodes. It overrides the target's stored state and health check results.
      *
      * @return false if this kind of state is not shared, or if the target is not configured here and the store is full
      */
@@ -222,7 +222,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /** Whether to send healthy results too. If the nodes divide the health checks, peers depend on these results. */
+    /** Whether to report healthy targets to peers. Peers need these reports if the nodes divide the checks. */
     private boolean reportsHealthy() {
         return trust.isShared() && peers.isReady();
     }
@@ -373,9 +373,7 @@ public final class FactExchange {
         return peers.isReady();
     }
 
-    /**
-     * Returns the peers that have not finished a state sync yet. {@link #exchangeWithAll} starts a new sync for all.
-     */
+    /** Returns the peers whose state sync is unfinished. {@link #exchangeWithAll} restarts the sync with every peer. */
     public Set<NodeId> unsynchronizedPeers() {
         return peers.unsynced();
     }

@@ -14,7 +14,10 @@ public interface FactListener {
     /** Reports the shared state of configured targets, such as their health. The same report may arrive again. */
     void learned(Map<FactKey, SharedFact> facts);
 
-    /** Reports the peers that a drain waits for. A target is drained only when they have no connections to it. */
+    /**
+     * Reports the peers that a drain waits for. A drain completes only when none of these peers has a connection to the
+     * target.
+     */
     void participants(Set<NodeId> peers);
 
     /** Reports each peer's open connections to a draining target. The timestamp {@code drain} identifies the drain. */

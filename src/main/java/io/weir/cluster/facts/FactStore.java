@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 
 /**
  * Stores facts: the health, circuit breaker and drain state of targets, which the nodes share. A fact never expires
- * while its target is configured on this node. Other facts are kept for a while, because a peer may have a newer or
- * older configuration.
+ * while its target is configured on this node. Facts about other targets are kept for a while, because a peer with a
+ * newer or older configuration may have these targets.
  *
  * <p>A fact starts to age when no node is known to have the target configured. The limits are multiples of the interval
  * between two synchronizations with a peer ({@code :push-pull-interval-ms}):
@@ -27,7 +27,8 @@ import java.util.function.Predicate;
  *   <li>After 12 intervals, they delete it. By then, no peer is still sending it.
  * </ul>
  *
- * <p>So a target that is configured again within 12 intervals is still drained or unhealthy.
+ * <p>For example, a drained target is removed from the configuration and added again within 12 intervals. The target
+ * is then still drained.
  */
 final class FactStore {
 
@@ -148,8 +149,8 @@ final class FactStore {
     }
 
     /**
-     * Lists the entries whose targets no node seems to have configured any more. They will be deleted unless a peer
-     * confirms that it still has the target.
+     * Lists the entries whose targets seem to have been removed from every node's configuration. Such an entry will be
+     * deleted unless a peer confirms that it still has the target.
      */
     List<FactKey> unconfirmed(long now) {
         return entries.entrySet().stream()

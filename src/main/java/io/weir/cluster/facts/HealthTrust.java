@@ -21,8 +21,9 @@ import java.util.stream.Collectors;
  * no longer checks the target. Its report is then untrusted, and any node that finds the target healthy may replace it.
  * An operator's reports are always trusted.
  *
- * <p>Peers that run an older Weir version do not apply these rules. They follow the latest check result of any node.
- * They also share the circuit breakers that their failed checks have opened.
+ * <p>Peers that run an older Weir version do not apply these rules. An older peer accepts the latest check result,
+ * whichever node sent it. If a failed check opens a circuit breaker on an older peer, that peer also shares the open
+ * circuit with the cluster.
  */
 final class HealthTrust {
 
@@ -131,15 +132,15 @@ final class HealthTrust {
     }
 
     /**
-     * Returns the longest time, in milliseconds, by which this node can lag behind a peer in seeing a target recover.
-     * The lag arises because the nodes run their health checks at different moments.
+     * Nodes run their health checks at different moments, so a peer may see a target recover before this node does.
+     * Returns the longest possible delay, in milliseconds.
      */
     long recoveryMs(ProxyTarget target) {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
-                        // Compute the longest time between two checks. A check that runs until its timeout delays the
-                        // next check. So that time is the timeout, rounded up to a whole number of intervals.
+                        // A slow check delays the next one. The longest time between two checks is therefore the
+                        // timeout, rounded up to a whole number of intervals.
                         .multipliedBy(Math.ceilDiv(
                                 check.timeout().toMillis(),
                                 Math.max(1, check.interval().toMillis())))
@@ -158,8 +159,9 @@ final class HealthTrust {
     }
 
     /**
-     * Handles changed health reports. If a peer reports a target as failed, this node discards its own "healthy"
-     * result, which may be outdated. The engine then requests a new check. Only that check can overrule the peer.
+     * Handles changed health reports. If a peer reports that a target has failed, this node discards its own "healthy"
+     * result, because that result may be outdated. The engine then requests a new check. The peer's report is overruled
+     * only if the new check passes.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

@@ -92,10 +92,15 @@ final class LocalDecisions {
 
     /**
      * Whether to send a check result to peers. A failure is sent unless this node has already reported the same error.
+     * A success is sent only if the cluster has an "unhealthy" report for the target, and only in these cases:
      *
-     * <p>A success is sent only if the cluster considers the target unhealthy. That unhealthy status is trusted if it
-     * comes from an operator, or from a live node that still checks the target. To overrule a trusted status, this
-     * node's previous check must have failed. So a newly started node cannot overrule a live peer with its first check.
+     * <ul>
+     * <li>The report is not trusted. A trusted report comes from an operator, or from a live node that still checks the
+     * target.
+     * <li>This node's previous check failed, so this node has seen the target recover.
+     * </ul>
+     *
+     * <p>As a result, a newly started node cannot overrule a live peer with its first check.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,
@@ -115,8 +120,9 @@ final class LocalDecisions {
     }
 
     /**
-     * Creates a "healthy" report for a target that no node has reported on yet. A peer's check may have failed at the
-     * same moment. So the report has {@code upheld} set to false, which asks such a peer to send its failure again.
+     * Creates a "healthy" report for a target that no node has reported on yet. The report is marked as provisional
+     * ({@code upheld} is false), because a peer's check may have failed at the same moment. If so, that peer responds
+     * to the provisional report by sending its failure again.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);

@@ -11,7 +11,7 @@ public record DialTarget(PeerAddress address, Optional<NodeId> node) {
         return new DialTarget(address, Optional.empty());
     }
 
-    /** Creates a destination at which only the given node may answer. It stays valid if that node restarts. */
+    /** Creates a destination at which only the given node may answer. A restarted node counts as the same node. */
     public static DialTarget node(NodeId node, PeerAddress address) {
         return new DialTarget(address, Optional.of(node));
     }

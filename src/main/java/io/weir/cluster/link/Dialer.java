@@ -27,8 +27,10 @@ record Dialer(IpAddress bind, LinkContext context) {
     }
 
     /**
+     * Connects to a peer and performs the handshake. Refused handshakes are counted in {@link LinkRefusals}.
+     *
      * @param onAccepted called when the TCP connection is established, before the handshake
-     * @throws IOException if the peer cannot be reached or fails the handshake. A failed handshake is counted
+     * @throws IOException if the peer cannot be reached or fails the handshake
      */
     DialedConnection dial(DialTarget callee, LinkKind kind, Runnable onAccepted) throws IOException {
         PeerAddress address = callee.address();

@@ -19,10 +19,10 @@ import java.util.function.UnaryOperator;
  * caller    {@link Identity}                                         encrypted, like all later frames
  * </pre>
  *
- * <p>Each direction has its own session key. HKDF derives it from the cluster key and the secret of the key exchange,
- * salted with the hash of all unencrypted messages. A valid frame therefore proves that its sender has the cluster key
- * and saw the same handshake. A session cannot be replayed or reflected, and nobody can force another key or an older
- * version.
+ * <p>Each direction has its own session key. HKDF derives these keys from two inputs: the cluster key, and the secret
+ * that the key exchange produced. The salt is the hash of all unencrypted messages. A valid frame therefore proves that
+ * its sender has the cluster key and saw the same handshake. A session cannot be replayed or reflected, and nobody can
+ * force another key or an older version.
  *
  * <p>Protocol version 1 has no key exchange, so anyone who obtains the cluster key can decrypt recorded sessions. If
  * the cluster has no key, nothing is encrypted.

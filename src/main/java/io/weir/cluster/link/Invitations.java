@@ -55,7 +55,8 @@ public final class Invitations {
         if (!token.matches("\\p{XDigit}{64}")) {
             throw new IllegalStateException("invalid token: 'weir cluster invite' prints one of 64 hexadecimal digits");
         }
-        // Parse the token first, because the node's handshake timeout starts with the connection.
+        // Derive the keys from the token before connecting. Once we are connected, any time that we spend counts
+        // against the inviting node's handshake timeout.
         LinkSecurity security = new LinkSecurity(Keyring.parse("the token", token), true);
         Socket socket = new Socket();
         try (socket) {

@@ -15,12 +15,12 @@ import java.util.function.Supplier;
  * accepting node sends     an X25519 public key, a tag
  * </pre>
  *
- * <p>Each tag (32 bytes) is an HMAC of all earlier messages, including the other side's nonce, under the shared key.
- * Each side verifies a tag before it does any public-key computation, so neither unauthenticated callers nor replayed
- * messages can make a node do that expensive work.
+ * <p>Each tag (32 bytes) is an HMAC of all earlier messages, including the other side's nonce. The HMAC key is the
+ * cluster key that both nodes share. Each side verifies a tag before it does any public-key computation. So neither
+ * unauthenticated callers nor replayed messages can make a node do that expensive work.
  *
- * <p>The session keys are derived from the shared key, the secret of the two X25519 keys and the hash of all messages.
- * Both private keys are discarded after the handshake, so recorded sessions cannot be decrypted later.
+ * <p>The session keys are derived from the cluster key, the result of the X25519 exchange, and the hash of all
+ * messages. Both private keys are discarded after the handshake, so recorded sessions cannot be decrypted later.
  */
 record KeyExchange(
         ClusterKey shared,

@@ -148,7 +148,7 @@ public final class Links implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Closes all connections with a dead node. */
+    /** Closes the connections to and from a dead node. Links that were opened by {@link #keep} are not closed. */
     public void forget(UUID boot, PeerAddress address) {
         acceptor.forget(boot);
         closeOnDemand((route, _) -> route.callee().address().equals(address));

@@ -74,7 +74,10 @@ public final class OutgoingLink implements AutoCloseable {
                 .start(this::run);
     }
 
-    /** Queues a frame. Drops it and returns false if the queue is full, or if this link is persistent and down. */
+    /**
+     * Queues a frame, and returns false if the frame was dropped instead. Frames are dropped if the queue is full or
+     * the link is closed. If {@code persistent} is set, frames are also dropped while the link is disconnected.
+     */
     public boolean offer(byte[] frame) {
         if (frame.length > kind.frameBytes()) {
             throw new IllegalArgumentException(
@@ -178,9 +181,10 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String why = Dialer.why(broken);
                 failure = Optional.of(why);
-                // A stopped peer counts as unavailable, but a slow peer does not. If a TCP proxy is in front of a
-                // stopped peer, the proxy accepts the connection and then closes it. That happens before the handshake
-                // timeout, whereas a slow peer runs into the timeout.
+                // A stopped peer counts as unavailable, but a slow peer does not. Behind a TCP proxy, both seem to
+                // accept the connection, so use the time of the failure to tell them apart. If the peer is stopped, the
+                // proxy closes the connection before the handshake timeout. If the peer is slow, the handshake times
+                // out.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 listener.failed(why);

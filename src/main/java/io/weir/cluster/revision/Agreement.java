@@ -63,8 +63,8 @@ public final class Agreement {
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
      * @param behind a message if this node has not yet fetched some peer's revisions. The message names that peer
-     * @param hasFitPeer whether a peer is fit to take over the VIPs. It must be ready, run a revision, and have
-     *     refused no revision
+     * @param hasFitPeer whether at least one peer can take over the VIPs. Such a peer is ready, runs a revision, and
+     *     has not refused any revision
      * @param isCatchingUp whether a peer has newer revisions. If so, alerts about an unconfirmed revision or a diverged
      *     history may be outdated
      */

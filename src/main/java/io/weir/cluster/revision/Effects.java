@@ -91,7 +91,10 @@ public final class Effects {
         return groups;
     }
 
-    /** Whether any target is an SRV name or a file of targets. If so, the traffic split cannot be computed here. */
+    /**
+     * Whether any target is an SRV name or a file of targets. The configuration does not list the actual targets in
+     * these cases, so their shares of the traffic cannot be computed.
+     */
     private static boolean hasSource(Map<Destination, Double> shares) {
         return shares.keySet().stream().map(TargetSource::of).anyMatch(Optional::isPresent);
     }

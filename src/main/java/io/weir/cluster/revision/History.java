@@ -96,9 +96,9 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // An operator may already have accepted that a node's initial revision was discarded. If that node is
-        // reinstalled, it creates the same revision with a new id. Recognize the revision by its text, so that the
-        // operator is not asked again.
+        // Suppose that a node's initial revision was discarded, and an operator has acknowledged the loss. If that node
+        // is reinstalled, it creates the same revision again, with a new id. Recognize the revision by its text, so
+        // that the operator is not asked again.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)

@@ -158,8 +158,8 @@ public final class Replica {
      * Lists the revisions that this node should run, in order of preference: the newest, and then its ancestors.
      *
      * <p>A revision can have a deadline by which an operator must confirm it. If the newest revision has missed its
-     * deadline, this method first adds a revision that rolls it back. Even if adding fails, the unconfirmed revision is
-     * not listed.
+     * deadline, this method first adds a revision that rolls it back. The unconfirmed revision is left out of the list,
+     * even if the rollback cannot be added.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
@@ -214,7 +214,10 @@ public final class Replica {
     /** Applies revisions (versions of the cluster's shared configuration) to the running node. */
     public interface Runner {
 
-        /** Checks whether the node can apply a revision. A dry run also counts connections to the removed targets. */
+        /**
+         * Checks whether the node can apply a revision. A dry run also counts the connections of the targets that the
+         * revision would remove.
+         */
         Verdict check(Revision revision, boolean isDryRun);
 
         /** Applies a revision. On failure, the node keeps its previous configuration and the error is returned. */

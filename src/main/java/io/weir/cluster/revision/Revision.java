@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  * {:proxies [...]}
  * </pre>
  *
- * A revision's id is its number plus a hash of the whole text above. Later Weir versions may add header lines.
+ * A revision's id has the form NUMBER-HASH, where the hash covers both the header and the configuration. Later Weir
+ * versions may add header lines.
  */
 public record Revision(Header header, String stored) {
 
@@ -45,8 +46,8 @@ public record Revision(Header header, String stored) {
      * @param parent the id of the preceding revision; empty for a first revision, which starts a history
      * @param content a hash of the configuration text, including any copies of access list files that are embedded in
      *     it
-     * @param withoutLists a hash of the configuration text without the embedded access lists. It can differ from
-     *     {@code content} only in a first revision; later revisions just repeat {@code content} here
+     * @param withoutLists in a first revision, a hash of the configuration text without the embedded access lists. In
+     *     all later revisions, a copy of {@code content}
      * @param isFirstWithLists whether this is a first revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
      * @param settles the ids of revisions that were discarded in a conflict, and whose loss an operator has accepted
@@ -100,7 +101,7 @@ public record Revision(Header header, String stored) {
                 earlierText);
     }
 
-    /** @throws IllegalArgumentException if the text is malformed or has a later format */
+    /** @throws IllegalArgumentException if the text is malformed or uses a newer version of the format */
     public static Revision parse(String stored) {
         int end = stored.indexOf("\n\n");
         if (end < 0 || !stored.startsWith(VERSION + "\n")) {

@@ -135,7 +135,10 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Writes a revision to a temporary file. Ignores write errors for a rollback, which must work on a full disk. */
+    /**
+     * Writes a revision to a temporary file. If the revision is a rollback, write errors are ignored, because a
+     * rollback must work even on a full disk.
+     */
     @Override
     public void stage(Revision revision) throws IOException {
         try {
@@ -235,8 +238,8 @@ public final class RevisionFiles implements RevisionStore {
     /**
      * Records that the node runs a revision.
      *
-     * @param unresolved the revision's host names that do not resolve now. The node may restart even if these names
-     *     still do not resolve
+     * @param unresolved the revision's host names that do not resolve now. These names do not have to resolve when the
+     *     node starts the next time
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         inUse = Stream.concat(

@@ -57,8 +57,8 @@ public interface RevisionStore {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // fallback() is present if the node fell back to an older revision. The stored id can be outdated if the disk
-        // was full. So prefer the id from lastRun().
+        // If the node fell back to an older revision, both fallback() and lastRun() should name that revision. Prefer
+        // lastRun(), because the id in fallback() can be outdated if the disk was full.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -17,8 +17,9 @@ import java.util.function.Predicate;
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
     /**
-     * The maximum number of names or prefixes in one of the {@code keySets}. A larger set is left out, to save memory.
-     * {@link RuleList} stores one index entry for each key of each rule, and many rules may share one long list.
+     * The maximum number of names or prefixes in a key set. A larger set is not added to {@code keySets}, because
+     * indexing it could take too much memory. {@link RuleList} stores one index entry for each key of each rule, and
+     * many rules may share one long list of keys.
      */
     private static final int MAX_KEYS = 256;
 

@@ -26,7 +26,7 @@ final class Draft {
      *
      * @param listeners every combination of the proxy's addresses, ports and protocols
      * @param options the proxy's configuration keys, except those derived from its server pools
-     * @param files the imported files of IP prefixes with their contents; the proxy can refer to them by path
+     * @param files the IP prefixes in each imported file, by path. The proxy can refer to these files
      */
     record Service(
             Directive origin,
@@ -217,8 +217,10 @@ final class Draft {
 
     /**
      * Returns the configuration keys for a TCP idle timeout. Normally they include {@code :on-idle :reset}, which
-     * resets an idle connection. If the timeout exceeds Weir's maximum, it is lowered to the maximum, and
-     * {@code :on-idle} is omitted so that connections are not reset too early.
+     * resets an idle connection.
+     *
+     * <p>A timeout above Weir's maximum is lowered to the maximum. In that case {@code :on-idle} is omitted, because
+     * connections would be reset too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

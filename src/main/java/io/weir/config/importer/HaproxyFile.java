@@ -137,7 +137,7 @@ final class HaproxyFile {
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
-            // "return status 4xx" serves no content. Statistics sections use it to reject unknown paths.
+            // A "return" with a 4xx status is not real traffic. Statistics sections use it to reject unknown paths.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;

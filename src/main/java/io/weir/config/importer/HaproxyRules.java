@@ -19,8 +19,11 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The accept rules that could not be converted, each with the reason, by HAProxy phase (such as "connection"). An
-     * accept rule only exempts clients from later reject rules, so omitting it is harmless if none follows.
+     * The accept rules that could not be converted. The outer key is the HAProxy phase, such as "connection". The inner
+     * map gives the reason for each rule.
+     *
+     * <p>An accept rule only exempts clients from later reject rules. So if no reject rule follows, the accept rule can
+     * safely be omitted.
      */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
 

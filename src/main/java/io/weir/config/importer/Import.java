@@ -12,12 +12,18 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The result of converting another load balancer's configuration: Weir's file, and remarks about all differences. */
+/**
+ * The result of converting another load balancer's configuration. It consists of a configuration file for Weir, and
+ * remarks about all differences between the two configurations.
+ */
 public final class Import {
 
     /** The ways in which Weir can behave differently from the original load balancer. */
     public enum Effect {
-        /** The original load balancer answered some clients itself, with a status page or an error page. */
+        /**
+         * A backend on the balancer's own host used to see a local source address. With Weir, the backend sees the
+         * client's address.
+         */
         OWN_PAGE,
         /** A backend on the balancer's own host used to see a local source address. With Weir, it sees the client's. */
         CLIENT_ADDRESS,
@@ -94,7 +100,11 @@ public final class Import {
         this.keepalived = keepalived;
     }
 
-    /** Imports a file. {@code named} specifies the file's format; if it is empty, the format is detected. */
+    /**
+     * Imports a file.
+     *
+     * @param named the file's format, or empty to detect the format automatically
+     */
     public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
         Draft draft = new Draft();
         try {
@@ -149,7 +159,7 @@ public final class Import {
         return text.text(settings);
     }
 
-    /** Returns keepalived's file, adapted to run with Weir. Returns empty if the file has no VRRP instance. */
+    /** Returns the imported keepalived configuration, adapted to work with Weir. Empty if it has no VRRP instance. */
     public Optional<String> keepalived() {
         return keepalived.map(VrrpFile::text);
     }

@@ -129,8 +129,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // The included lines are added to "text" right after this directive, so turn the directive into a comment. When
-        // macros are not expanded, do so only for the simple form "include FILE".
+        // In "text", the included lines replace the include directive, so comment the directive out. There is one
+        // exception: if macros are not expanded, keep a directive that is not of the simple form "include FILE".
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

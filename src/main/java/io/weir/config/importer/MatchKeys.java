@@ -12,8 +12,8 @@ import java.util.Set;
 
 /**
  * The client prefixes and server names that the imported rules mention. {@link Routing} evaluates the rules for one
- * sample connection per prefix and name. The rules treat all other clients alike, so one sample covers them all. The
- * same holds for all other server names.
+ * sample connection per prefix and name. One more sample stands for all clients that no rule mentions, because the
+ * rules treat those clients alike. Likewise, one sample stands for all server names that no rule mentions.
  */
 final class MatchKeys {
 

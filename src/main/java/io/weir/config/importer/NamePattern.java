@@ -28,12 +28,19 @@ record NamePattern(String domain, boolean itself, boolean below) {
         return new NamePattern(normalised(name), true, false);
     }
 
-    /** Returns a pattern for a domain and its subdomains. With a leading dot, only the subdomains match. */
+    /**
+     * Returns the pattern for a suffix. The suffix "example.com" matches that domain and its subdomains. The suffix
+     * ".example.com" matches only the subdomains.
+     */
     static NamePattern suffix(String end) {
         return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
     }
 
-    /** Converts a regex that matches a literal name or suffix. Any other regex throws {@link Unsupported}. */
+    /**
+     * Converts a regex to a name pattern.
+     *
+     * @throws Unsupported unless the regex describes one fixed name or one fixed suffix
+     */
     static NamePattern regex(String expression, Consumer<String> difference) {
         Matcher parts = PLAIN_REGEX.matcher(expression);
         if (!parts.matches()) {

@@ -207,8 +207,12 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram. That is the case with "proxy_requests 1", or with
-     * "proxy_responses 0" and unlimited requests. For any other limit, this method adds a warning.
+     * Whether nginx selects a server for each datagram. It does so in two cases:
+     * <ul>
+     * <li>"proxy_requests" is 1.
+     * <li>"proxy_responses" is 0, and "proxy_requests" sets no limit.
+     * </ul>
+     * If these directives limit a session in any other way, this method adds a warning.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {

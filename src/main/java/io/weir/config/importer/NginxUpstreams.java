@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Converts nginx's {@code upstream} blocks, and servers that {@code proxy_pass} names directly, to pools. */
+/**
+ * Converts nginx's {@code upstream} blocks to pools. If {@code proxy_pass} gives a server's address instead of an
+ * upstream, that server also becomes a pool.
+ */
 final class NginxUpstreams {
 
     /** How a server block uses an upstream. {@code tries} limits the connection attempts; 0 means no limit. */
@@ -57,7 +60,8 @@ final class NginxUpstreams {
             pool.options.put("mode", ":full-nat");
             if (upstream == null) {
                 remarks.read(pass, () -> pool.servers.add(server(pass, destination)));
-                // If proxy_pass contains a variable, nginx resolves the name for each connection, not at startup.
+                // If proxy_pass contains a variable, nginx resolves the name for each connection, not at startup. So
+                // mark the server as optional, which lets Weir start even if the name does not resolve.
                 pool.servers.forEach(server ->
                         server.isOptional = server.isNamed() && pass.word(1).contains("$"));
             } else {

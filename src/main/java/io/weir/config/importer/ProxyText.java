@@ -126,7 +126,10 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether clients may use an address family for which some pool has no server. Host names count as IPv4. */
+    /**
+     * Whether some pool has no server in an address family that clients may use. An example is an IPv6 listener whose
+     * pool has only IPv4 servers. A server that is given by host name counts as IPv4.
+     */
     private boolean needsOtherFamily() {
         return Stream.concat(
                         service.listeners().stream().map(ImportedListener::address),
@@ -145,7 +148,8 @@ final class ProxyText {
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
-                // Skip a server if no listener has its address family. Such a server cannot see the client's address.
+                // The remark below says that a server sees the client's address. That is impossible if the server's
+                // address family differs from that of every listener, so skip such a server.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -206,9 +210,9 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the address family that the original listener did not serve. Suppose that this is IPv6. Without an
-        // :allow list, deny all of IPv6. With an :allow list, deny only its IPv6 prefixes, because the list already
-        // keeps out all other clients.
+        // Deny the address family that the original listener did not serve. For example, for an IPv4 listener:
+        // - Without an :allow list, deny all IPv6 clients.
+        // - With an :allow list, deny only the IPv6 prefixes in that list. Other IPv6 clients are already refused.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -245,16 +249,16 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Session persistence either stores each client's server in a table, or chooses the server by a hash. If the
-        // leading pool uses a table and there are no SNI routes, its setting is kept.
-        // Otherwise use the hash (":session-persistence true"), but only if the default pool has persistence. Other
-        // pools do not count, because Weir applies this setting only to clients that match no route.
+        // Session persistence has two forms: a table that stores each client's server, or a hash.
+        // - If the pool "leading" uses a table and there are no SNI routes, keep the table.
+        // - Otherwise use the hash (":session-persistence true") if the default pool has any form of persistence.
+        //   Ignore the other pools, because Weir applies this setting only to clients that match no route.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",
                     (_, _) -> routing.defaultPool().filter(this::isComputed).isPresent() ? "true" : null);
         }
-        // Session persistence overrides per-datagram balancing, as it does in the original programs.
+        // Session persistence overrides per-datagram balancing, as it does in the imported configuration.
         if (options.containsKey("session-persistence")) {
             options.remove("per-datagram");
         }

@@ -36,7 +36,7 @@ final class Server {
         this.origin = origin;
     }
 
-    /** Sets an address, with or without brackets, or a host name. */
+    /** Sets {@link #host} to an IP address or a host name. The address may be in brackets. */
     void setHost(String text) {
         if (text.contains(":") || isNumeric(text)) {
             host = origin.address(text).toString();
@@ -48,8 +48,8 @@ final class Server {
     }
 
     /**
-     * Turns this server into an SRV lookup. Weir scales the weights in the SRV records by the target's weight, as a
-     * percentage. So the weight becomes 100, unless it was 0.
+     * Makes this server stand for the targets in these SRV records. For such a server, Weir treats the weight as a
+     * percentage of the records' own weights. So the weight is set to 100, except that a weight of 0 stays 0.
      */
     void useSrv(String records) {
         setHost(records);
@@ -73,7 +73,7 @@ final class Server {
         return (host.contains(":") ? "[" + host + "]" : host) + (atPort == 0 ? "" : ":" + atPort);
     }
 
-    /** Returns a copy of this server for use as a pool's only server: default weight, and not a backup. */
+    /** Returns a copy for use as the only server of a pool. The copy has the default weight and is not a backup. */
     Server alone() {
         Server copy = new Server(origin);
         copy.name = name;

@@ -43,8 +43,8 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // If the targets differ in :type, :send, :expect, :steps or :command, each target needs its own :type. A target
-        // with its own :type does not inherit :send, :expect, :steps or :command from the proxy. So in this case, write
+        // A target with its own :type inherits none of the keys :send, :expect, :steps and :command from the proxy. If
+        // the targets differ in :type or in any of those keys, each target needs its own :type. In that case, write
         // only the interval, the timeout and the thresholds on the proxy.
         if (!common.containsKey("type")
                 || checks.stream()

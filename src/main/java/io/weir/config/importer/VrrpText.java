@@ -164,12 +164,12 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's configuration. An operator may later add VIPs to Weir, and these must
-     * fail over too. The script assigns them to the VRRP master. To find the master, it takes the first address that
-     * keepalived's configuration lists, and checks whether this host has that address.
+     * Adds the weir-vips script to keepalived's configuration. The script makes VIPs fail over even if an operator adds
+     * them to Weir later. It assigns those VIPs to the VRRP master. The script regards a host as the master if the host
+     * has the first address in keepalived's configuration.
      *
-     * <p>keepalived runs the script every second. It also runs the script on entering a VRRP state, unless that state
-     * already has a notify script: keepalived allows only one per state.
+     * <p>keepalived runs the script every second. The script is also added as the notify script of each VRRP state. A
+     * state that already has a notify script is skipped, because keepalived allows only one per state.
      *
      * @return the VRRP instance that must track the script; empty if keepalived's configuration has no address
      */

@@ -56,8 +56,8 @@ public final class HealthCheckKeys {
                 keys.key("verify-tls", "verify the target's certificate")
                         .optional(Kind.flag(), HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // If a check sends a PROXY header, it uses the same version as the proxy. If the proxy sends no header, that
-        // check uses version 1.
+        // A check's PROXY header has the same version as the header that the proxy sends. If the proxy sends no header,
+        // the check's header has version 1.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.flag(),

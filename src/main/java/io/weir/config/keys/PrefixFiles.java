@@ -43,7 +43,8 @@ public final class PrefixFiles {
 
     /**
      * Parses {@code {:file "path"}}, which names a file of prefixes. When Weir prints a configuration, it adds the
-     * file's checksum to this map. If the file was edited, a reload sees a new checksum and reports a change.
+     * file's {@code :checksum} next to {@code :file}. If the file was edited, a reload sees a new checksum and reports
+     * a change.
      *
      * <p>Weir never reads a file for an admin API request. A request may name only a file that a running proxy has
      * already loaded.
@@ -114,8 +115,8 @@ public final class PrefixFiles {
     }
 
     /**
-     * Parses one prefix per line. Comments start with # or ;. Errors do not quote the line, because the configuration
-     * may name a secret file by mistake.
+     * Parses one prefix per line. A '#' or ';' starts a comment. Error messages do not quote the invalid line, because
+     * the configuration may name a file with secrets by mistake.
      */
     private static List<Cidr> parse(String text) {
         List<Cidr> prefixes = new ArrayList<>();

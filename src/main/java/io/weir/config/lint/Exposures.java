@@ -157,7 +157,10 @@ public final class Exposures {
                 .ifPresent(place -> warn(path, "every user of this host can replace " + file + ": chmod o-w " + place));
     }
 
-    /** Warns if a proxy forwards to the admin API, which exposes the API even if it listens on a loopback address. */
+    /**
+     * Warns if a proxy has the admin API as a target. The proxy's clients can then reach the API, even if the API
+     * listens only on a loopback address.
+     */
     private void warnIfProxied(AdminApi api) {
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);

@@ -32,7 +32,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/** Finds valid settings that have no effect, or probably not the intended one. */
+/** Finds settings that are valid, but have no effect or probably do not do what the operator intended. */
 public final class IneffectiveSettings {
 
     /** The configuration sections that have no effect without {@code :enabled true}. */
@@ -86,9 +86,9 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Returns a note if a group's weights sum to almost 100, because they may be percentages with a typo. Groups with
-     * an {@code :srv} or {@code :file} target are skipped. The weight of such a target is never a percentage: it only
-     * scales the weights of the discovered targets.
+     * Returns a note for each group whose weights add up to almost 100. Such weights may be percentages with a typo.
+     * Groups with an {@code :srv} or {@code :file} target are skipped. The weight of such a target is never a
+     * percentage: it only scales the weights of the discovered targets.
      */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()

@@ -1,5 +1,5 @@
 /**
- * Finds problems that involve several configuration keys: settings that contradict each other, have no effect, or let
- * others read or control the node.
+ * Finds problems that involve several configuration keys. Such settings may contradict each other, or have no effect.
+ * They may also let unauthorized users read from the node or control it.
  */
 package io.weir.config.lint;

@@ -50,7 +50,11 @@ public record Key<R, T>(
         }
     }
 
-    /** Adapts this key to an enclosing record. {@code part} extracts the nested record from the enclosing record. */
+    /**
+     * Returns the same key for an outer record {@code W} that contains the record {@code R}.
+     *
+     * @param part gets the {@code R} from a {@code W}
+     */
     <W> Key<W, T> within(Function<W, R> part) {
         return new Key<>(name, kind, part.andThen(value), fallback, otherwise, meaning, restart);
     }

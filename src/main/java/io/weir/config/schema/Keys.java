@@ -41,7 +41,10 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /** Returns a copy for declaring further keys. {@code needed} says whether changing them requires a restart. */
+    /**
+     * Returns a copy of this object. {@code needed} says whether a restart is required to change the keys that are
+     * declared through the copy.
+     */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
@@ -86,8 +89,8 @@ public final class Keys<R> {
     }
 
     /**
-     * Reports an error for each unknown key. To list these errors first, call this method before checking for
-     * conflicting values.
+     * Reports an error for each unknown key. Call this method before checking for conflicting values, so that unknown
+     * keys come first in the list of errors.
      */
     public void close() {
         section.close();

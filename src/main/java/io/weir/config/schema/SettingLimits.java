@@ -2,8 +2,8 @@
 package io.weir.config.schema;
 
 /**
- * Limits that the configuration's reader enforces, and to which {@code weir import} clamps the values of other
- * programs.
+ * The limits of some settings. Weir enforces them when it reads a configuration. {@code weir import} clamps imported
+ * values to these limits.
  */
 public final class SettingLimits {
 

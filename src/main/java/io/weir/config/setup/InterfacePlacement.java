@@ -22,8 +22,8 @@ import java.util.stream.Stream;
  * @param clients maps each VIP to the name of the interface on which its clients arrive
  * @param own the local address from which this host reaches the other Weir node; empty if there is no other node
  * @param gateways maps each default gateway of the backends to this host's interface and address in that subnet
- * @param sources maps each requested NAT source address to this host's interface and address in that subnet. VIPs, and
- *     addresses in a prefix that BGP announces, have no entry
+ * @param sources maps each requested NAT source address to this host's interface and address in that subnet. A source
+ *     address is left out if it is a VIP, or if BGP announces its prefix
  * @param hairpins the VIPs that need hairpin NAT, because their clients are on the same link as the backends
  * @param routed the VIPs for which at least one backend is reached through a router
  * @param routerId the BGP router id: an address of this host, preferably IPv4. Only for a BGP setup
@@ -137,8 +137,9 @@ record InterfacePlacement(
     }
 
     /**
-     * Finds the interface for a source address if the setup uses a cloud address hook. Some clouds give each host only
-     * a /32, so no local subnet contains the address. A route lookup finds the interface instead.
+     * Finds the interface for a NAT source address in a cloud. Returns empty unless {@code --address-hook} is given.
+     * Some clouds give each host only a /32, so no local subnet contains the source address. This method therefore uses
+     * a route lookup.
      */
     private static Optional<Held> routedByHook(IpAddress source, SetupRequest request, Network network) {
         return request.cloud()

@@ -117,8 +117,8 @@ public final class Setup {
      * Returns the addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev INTERFACE}.
      * These are the VIPs and source addresses that are in a local subnet but not yet configured on this host.
      *
-     * @param added the addresses that the service adds so far. The host may have them only because of the service, so
-     *     they are treated as not yet configured
+     * @param added the addresses that an earlier setup told the service to add. They count as not yet configured,
+     *     because the host may have them only thanks to the service
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

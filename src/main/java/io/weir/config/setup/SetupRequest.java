@@ -42,7 +42,8 @@ public record SetupRequest(
      * The settings for clouds and other virtual machines.
      *
      * @param addressHook the path of the program that moves the addresses; empty if ARP moves them
-     * @param vmTimers whether VRRP must tolerate pauses of the hosts. An address hook implies this
+     * @param vmTimers whether the VRRP timers must allow for pauses of a virtual machine. With an address hook, they
+     *     always do
      */
     public record Cloud(Optional<String> addressHook, boolean vmTimers) {
         public static final Cloud NONE = new Cloud(Optional.empty(), false);
@@ -82,9 +83,9 @@ public record SetupRequest(
     }
 
     /**
-     * Whether the two load balancers may also be backends. Setup supports this only in full NAT. The other modes need
-     * settings that setup does not generate: NAT needs a route for the backup node's replies, and direct server return
-     * needs the VIP on the backup node.
+     * Whether the two nodes of a failover pair may also serve as backends. Setup supports this only in full NAT mode,
+     * because it does not generate the settings that the other modes need. Plain NAT would need a route for the replies
+     * of the backup node. Direct server return would need the VIP on the backup node.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;
@@ -102,7 +103,10 @@ public record SetupRequest(
                 : families.getFirst();
     }
 
-    /** Finds a VIP in the same address family as the backends of {@code vip}. Prefers {@code vip} itself. */
+    /**
+     * Returns {@code vip} if its backends have the same address family. Otherwise returns a VIP that has the address
+     * family of those backends, if there is one.
+     */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

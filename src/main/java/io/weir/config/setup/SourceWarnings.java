@@ -62,8 +62,8 @@ public final class SourceWarnings {
     }
 
     /**
-     * Warns if the source address is outside the server's subnet. For a server behind a router, the subnets of the
-     * interface that leads to the server are used instead. The source address must be in one of them.
+     * Warns if the source address is outside the subnet that leads to the server. For a directly connected server, that
+     * is the server's own subnet. For a server behind a router, it is any subnet of this host's outgoing interface.
      */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
         Optional<Held> own = network.subnetOf(server.address());

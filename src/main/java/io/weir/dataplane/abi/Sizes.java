@@ -55,17 +55,17 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the index of NAT source ports. The index is always resized together with the
-     * flow table, so this number depends only on that table's size. Even the smallest index has room for the ports that
-     * a busy target keeps in TIME-WAIT.
+     * Returns the number of buckets in the index of NAT source ports. This number depends only on the size of the flow
+     * table, because the two are always resized together. The minimum size leaves room for the source ports of a busy
+     * target's connections in TIME-WAIT.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
     /**
-     * Returns three quarters of the connection limit. UDP and DSR flows that begin above this level get records that
-     * can be evicted, because their source addresses may be spoofed.
+     * Returns three quarters of the connection limit. While the flow table holds this many flows or more, new UDP and
+     * DSR flows get only records that can be evicted. The reason is that their source addresses may be spoofed.
      */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;

@@ -17,8 +17,8 @@ public final class Tunnel {
     private Tunnel() {}
 
     /**
-     * Encodes the tunnel to a target, or returns 0 if {@code directReturn} uses no tunnel. The result names no outer
-     * source address, so the data path takes that address from this host's route to the target.
+     * Encodes the tunnel to a target, or returns 0 if {@code directReturn} uses no tunnel. The tunnel's source address
+     * is left unset. The data path then uses the source address of this host's route to the target.
      */
     public static int of(DirectReturn directReturn, IpAddress target) {
         return directReturn.isTunnel()

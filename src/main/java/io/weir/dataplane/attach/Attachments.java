@@ -135,7 +135,8 @@ public final class Attachments {
      * find a flow that a new program has created:
      *
      * <ol>
-     * <li>Interfaces that receive replies come first, so that they can find the new flows.
+     * <li>Interfaces that receive replies come first. They must run the new program before any new program creates a
+     * flow.
      * <li>Client-facing interfaces come next, because they create flows.
      * <li>Egress hooks come last, because they only handle replies that ingress missed.
      * </ol>
@@ -277,7 +278,10 @@ public final class Attachments {
                         }));
     }
 
-    /** With XDP attached, only a new MTU matters. Without XDP, any change of the NIC is a reason to try XDP again. */
+    /**
+     * Whether the data path must be attached again. If the NIC runs XDP, that is needed only after an MTU change.
+     * Otherwise any change of the NIC is a reason to try XDP again.
+     */
     private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> mode) {
         return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }

@@ -47,8 +47,8 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Weir itself may have chosen TC for the loopback interface. So the explanation "set by :xdp-mode" below could
-        // be wrong for that interface.
+        // For the loopback interface, "wanted" can be TC by Weir's own choice rather than the operator's. So do not
+        // give the explanation "set by :xdp-mode" for that interface.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

@@ -97,8 +97,8 @@ public final class PacketDelayLoop {
     }
 
     /**
-     * Tells the data path the index of the veth interface into which it must send packets to delay them; 0 for none. If
-     * this loop holds IP fragments, the write also resets the state of the fragment queue.
+     * Tells the data path which veth interface to use for delaying packets. The index 0 means none. For
+     * {@link Use#FRAGMENTS}, this also resets the state of the fragment queue.
      */
     private void publish(int interfaceIndex) {
         first = interfaceIndex;

@@ -35,7 +35,7 @@ public final class TcHook {
     public enum Kind {
         /** Programs are attached with pinned TCX links. */
         LINK,
-        /** Programs are attached as filters on the clsact qdisc, which need no pin. */
+        /** Programs are attached as filters on the clsact qdisc. A filter does not need to be pinned. */
         FILTER;
 
         public static Kind ofKernel() {

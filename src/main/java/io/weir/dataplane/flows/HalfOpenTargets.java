@@ -64,8 +64,8 @@ public final class HalfOpenTargets {
      * Returns the number of half-open flows from one proxy to a target. This needs a scan of the flow table. The scan's
      * result is reused for one second.
      *
-     * <p>To limit CPU use, each scan is followed by a pause of {@link #PAUSE} times its duration. If the result expires
-     * during the pause, this method overestimates: it returns the target's count for all proxies.
+     * <p>To limit CPU use, a slow scan delays the next one (see {@link #PAUSE}). The result can therefore expire before
+     * a new scan is allowed. This method then returns the target's total for all proxies, which may be too high.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {

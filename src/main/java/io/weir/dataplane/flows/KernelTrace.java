@@ -111,8 +111,9 @@ final class KernelTrace implements Inspection.Trace {
         int verdict = Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(Trace.REASON);
         int hook = Trace.HOOK.getInt(record);
-        // A packet counts as forwarded if the data path sent it anywhere, even back to its sender. At the egress hook,
-        // it also counts as forwarded if it was passed to the kernel, which then transmits it.
+        // A packet counts as forwarded in two cases:
+        // - The data path sent the packet, even if only back to its sender.
+        // - The egress hook passed the packet to the kernel, which then transmits it.
         Reason.Verdict defaultVerdict = verdict == DiagnosisAbi.TRACE_DROPPED
                 ? Reason.Verdict.DROPPED
                 : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS

@@ -28,8 +28,8 @@ public final class RouteMarks {
     private final MemorySegment mark;
 
     /**
-     * Creates a reader and takes a snapshot of the server names in the SNI route map {@code routes}. The buffers are
-     * allocated in {@code arena}, which must outlive this object.
+     * Copies the server names from the SNI route map {@code routes}, so later changes to that map are not seen. This
+     * object's buffers are allocated in {@code arena}, so the arena must outlive this object.
      */
     RouteMarks(BpfMap marks, BpfMap routes, Arena arena) {
         this.marks = marks;

@@ -46,7 +46,8 @@ public final class ShadowTable implements Shadows {
     private Consumer<List<FlowRecord>> unknownFlows = _ -> {};
 
     /**
-     * Opens the table. Removes any replicas from an earlier process whose owning peer can no longer be identified.
+     * Opens the table. The table may still hold replicas from an earlier Weir process. Such a replica is removed if
+     * the peer that owns it can no longer be identified.
      *
      * @param objects the loaded programs, which must outlive this object
      * @param createPortIndex called before the first flow with a translated source port is stored

@@ -45,7 +45,7 @@ public final class ShadowTargets implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * @param maps looks up a map by name; the caller closes the maps
+     * @param maps looks up a BPF map by name. This class does not close the maps
      * @param targets this node's targets, by index
      * @param nanos a monotonic clock
      */

@@ -14,9 +14,9 @@ public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
     /**
-     * The veth pair for BPF route lookups. A lookup requires an ingress interface that has IP forwarding enabled. If a
-     * packet arrived on an interface without forwarding, the data path gives this veth as the ingress interface
-     * instead. The veth stays down and carries no packets.
+     * The veth pair for BPF route lookups. Each lookup must name an ingress interface that has IP forwarding enabled.
+     * If a packet arrived on an interface without forwarding, the lookup names this veth instead. The veth stays down
+     * and carries no packets.
      */
     ROUTES(4);
 

@@ -170,7 +170,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     static boolean takesFrames(String driver, boolean runsNative) {
-        // veth is left out: it accepts redirects only if its other end has XDP or GRO, which Weir cannot query.
+        // The result is false for veth. A veth accepts redirected frames only if its other end has XDP or GRO enabled,
+        // and Weir cannot check that.
         return driver.equals(TUN) || (runsNative && REDIRECT_DRIVERS.contains(driver));
     }
 

@@ -148,7 +148,10 @@ public final class HostRecord {
                 .toList();
     }
 
-    /** Returns the BPF pin directory of each recorded data path, if it is visible in this mount namespace. */
+    /**
+     * Returns the BPF pin directories of all recorded data paths. Skips directories that are not visible in this mount
+     * namespace.
+     */
     static List<Path> pinned() {
         if (!Files.isDirectory(DIRECTORY)) {
             return List.of();

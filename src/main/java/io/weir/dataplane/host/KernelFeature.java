@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The kernel features without which the data path does not load. Older features that it uses are not listed. */
+/** The kernel features that the data path needs in order to load. Only the more recent features are listed. */
 public enum KernelFeature {
     JIT("a BPF JIT for TC programs", KernelProbes::hasJit),
     RING_BUFFER("BPF ring buffers", probes -> probes.hasHelper(130)),
@@ -31,8 +31,9 @@ public enum KernelFeature {
     }
 
     /**
-     * Probes the running kernel, and returns the features that it lacks. Without a JIT, only that feature is returned,
-     * because other probes then fail too. Returns empty if this thread may not load BPF programs.
+     * Probes the running kernel, and returns the features that it lacks. If the kernel has no JIT, the list contains
+     * only {@link #JIT}, because other probes would fail just for that reason. Returns empty if this thread may not
+     * load BPF programs.
      */
     static Optional<List<KernelFeature>> missing() {
         return KernelProbes.ifPermitted()

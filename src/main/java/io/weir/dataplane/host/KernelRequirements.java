@@ -44,7 +44,7 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
 
     /**
      * Returns an error message if the kernel rejected a BPF program. Returns empty if this process lacks a required
-     * capability, because the kernel may then not be at fault.
+     * capability, because the missing capability may have caused the rejection.
      */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()

@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
  * HASH_old     its flows are all in another set by now                    → removed
  * </pre>
  *
- * A rename in the BPF file system is atomic.
+ * A set changes its state when its directory is renamed. Such a rename is atomic in the BPF file system.
  */
 public final class MapSets {
 
@@ -47,8 +47,9 @@ public final class MapSets {
     }
 
     /**
-     * Returns the directory of the pinned maps whose layouts match this build. An unfinished migration can leave two
-     * such directories. The result is then the migration's destination, whose name ends in {@code _next}.
+     * Returns the directory of the pinned maps whose layouts match this build. After an unfinished migration, both
+     * {@code HASH} and {@code HASH_next} may exist. This method then returns {@code HASH_next}, the destination of the
+     * migration.
      */
     public Optional<Path> own() {
         return Optional.of(next())
@@ -156,7 +157,7 @@ public final class MapSets {
         return root.resolve(AbiCheck.hash() + NEXT);
     }
 
-    /** Lists the directories of maps, with those that end in {@code _next} last. */
+    /** Lists the directories of maps. Directories with the suffix {@code _next} come last. */
     private List<Path> sets() {
         List<Path> sets = new ArrayList<>(
                 PinDirectory.children(root).stream().filter(MapSets::isSet).toList());

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes the kernel keep the neighbour entries of next hops up to date. XDP bypasses the neighbour table, so the kernel
- * would otherwise never resolve these addresses again, and packets would go to the MAC address of a replaced machine
- * forever.
+ * would never resolve these addresses again by itself. If a next hop were replaced by another machine, packets would
+ * then go to the old MAC address forever.
  *
  * <p>The entries are marked with {@link #PROTOCOL}, and outlive the process until {@code weir detach}. Permanent
  * entries and those of other programs are not changed. Not thread-safe.
@@ -27,8 +27,8 @@ public final class NextHopNeighbours {
     static final int PROTOCOL = 119;
 
     /**
-     * A neighbour is probed if its entry was last confirmed longer ago than this. The entries are checked every 15 s,
-     * so a changed MAC is noticed within two checks (30 s).
+     * Weir checks the neighbour entries every 15 s. A check probes a neighbour if its last confirmation is older than
+     * this limit. The limit is below 15 s, so a changed MAC is noticed within two checks (30 s).
      */
     private static final int MAX_AGE_SECONDS = 12;
 
@@ -110,8 +110,8 @@ public final class NextHopNeighbours {
                 table.confirm(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
             }
         } catch (KernelException failed) {
-            // The interface was just deleted, or has no IPv6. Failing to manage the entry is harmless, because the
-            // kernel still resolves neighbours on demand.
+            // The kernel refused to refresh the neighbour entry: the interface was just deleted, or has no IPv6. This
+            // is harmless, because the kernel still resolves neighbours on demand.
             if (refused.add(hop)) {
                 LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), failed.getMessage());
             }

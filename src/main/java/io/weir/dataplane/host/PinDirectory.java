@@ -48,9 +48,11 @@ public final class PinDirectory {
     }
 
     /**
-     * Creates the directories. Any user can create directories in a BPF file system, so a directory that another user
-     * owns is refused. All users may list {@code links}, which the script {@code weir-ready} reads. Only the owner may
-     * list the other directories.
+     * Creates the directories. Refuses a directory that belongs to another user, because anyone can create directories
+     * in a BPF file system.
+     *
+     * <p>All users may list the directory {@code links}, because the script {@code weir-ready} needs to. Only the owner
+     * may list the other directories.
      */
     public void prepare() {
         requireUsable();

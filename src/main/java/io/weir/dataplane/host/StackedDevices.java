@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Sets the sysctls of devices that are stacked on attached interfaces, such as macvlans, VLANs and bridges. Their
- * sysctls matter because packets that the data path passes to the kernel arrive on these devices. The devices can
- * appear at any time: keepalived creates its macvlans at each start.
+ * Sets the sysctls of stacked devices, such as macvlans, VLANs and bridges, on top of the data path's interfaces. These
+ * sysctls matter because the stacked devices receive the packets that the data path passes to the kernel. A stacked
+ * device can appear at any time: keepalived creates its macvlans at each start.
  */
 public final class StackedDevices {
 
@@ -61,11 +61,10 @@ public final class StackedDevices {
     }
 
     /**
-     * Undoes Weir's change of the sysctl {@code route_localnet} on the macvlans that keepalived created on an
-     * interface.
+     * Restores the sysctl {@code route_localnet} on keepalived's macvlans. {@code name} is their parent interface.
      *
-     * <p>Call this before detaching the data path. The sysctl makes the kernel accept packets with 127.0.0.0/8
-     * addresses from the network, and only the data path drops the spoofed ones.
+     * <p>Call this before detaching the data path. While the sysctl is on, the kernel accepts packets with 127.0.0.0/8
+     * addresses from the network. Without the data path, nothing would drop spoofed packets with these addresses.
      */
     public List<String> closeLocalnet(String name) {
         return above(Set.of(name))
@@ -82,10 +81,10 @@ public final class StackedDevices {
     /**
      * Whether this is a macvlan that keepalived created.
      *
-     * <p>Enabling {@code route_localnet} on a device is safe only if all its packets pass the data path, which drops
-     * spoofed loopback addresses. That is true of keepalived's macvlans, because they are in private mode. It is not
-     * true of a bridge, which also receives from its other ports, or of an ordinary macvlan, which also receives from
-     * its siblings.
+     * <p>Weir enables the sysctl {@code route_localnet} on these macvlans, but not on other stacked devices. The sysctl
+     * is safe only if every incoming packet goes through the data path, which drops spoofed loopback addresses. This
+     * holds for keepalived's macvlans, because they are in private mode. In contrast, a bridge also receives packets
+     * from its other ports, and an ordinary macvlan also receives packets from its siblings.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

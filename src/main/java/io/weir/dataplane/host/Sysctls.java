@@ -272,7 +272,8 @@ public final class Sysctls {
     }
 
     private static String read(String path) {
-        // A sysctl returns data only on the first read. Files.readString fails here: its first read is just one byte.
+        // Read the whole value in one call, because a sysctl file returns no data on later calls. Files.readString does
+        // not work here, because it starts by reading a single byte.
         try (InputStream setting = Files.newInputStream(ROOT.resolve(path))) {
             byte[] text = new byte[LONGEST];
             return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();

@@ -274,9 +274,9 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Starts the BPF timer that removes expired flows, and retries after temporary errors. Such errors occur because
-     * the BPF program that starts the timer cannot wait. It fails if no memory is free right now, or if the timer is
-     * running on another CPU.
+     * Starts the BPF timer that removes expired flows, and retries after temporary errors. A BPF program starts the
+     * timer, and that program is not allowed to block. So it fails temporarily if no memory is free right now, or if
+     * the timer is running on another CPU.
      *
      * @param arm runs the BPF program that arms the timer, and returns 0 or an errno
      * @param pause waits for a number of nanoseconds
@@ -301,7 +301,10 @@ public final class BpfObjects implements AutoCloseable {
 
         private final CompletableFuture<BpfProgram> loaded;
 
-        /** Starts a new thread, which inherits the caller's Linux capabilities. A pooled thread may lack them. */
+        /**
+         * Loads the program on a new thread, because a new thread inherits the caller's Linux capabilities. A thread
+         * from a pool might lack those capabilities.
+         */
         Verification(Supplier<BpfProgram> load) {
             this.loaded = CompletableFuture.supplyAsync(
                     load, Thread.ofPlatform().name("weir-verify").daemon()::start);

@@ -18,7 +18,7 @@ public record CheckTable(BpfMap checks) {
     /**
      * Registers a health check that will connect from the local port {@code ownPort} to the target. With direct server
      * return, clients' packets reach the target still addressed to the VIP. The data path rewrites the check's packets
-     * to look the same. See {@code bpf/output/check.h}.
+     * so that they are addressed to the VIP too. See {@code bpf/output/check.h}.
      *
      * @param client the source address of the rewritten packets; needed only if the target and the VIP differ in IP
      *     version

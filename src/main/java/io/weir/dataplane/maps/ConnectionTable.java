@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  */
 final class ConnectionTable {
 
-    /** The number of removed proxies and targets that triggers a cleanup, which can take tens of milliseconds. */
+    /** A cleanup runs after this many removals of proxies and targets. Each cleanup can take tens of milliseconds. */
     private static final int GONE_BEFORE_A_WALK = 256;
 
     private final BpfMap connections;

@@ -292,8 +292,8 @@ public final class Counters implements DataPathCounts {
     /**
      * Reads the flow table's usage for the metric {@code lb_table_entries}.
      *
-     * <p>"flows" has two entries for each established connection. An idle or deleted connection is included until its
-     * record is removed from the table.
+     * <p>"flows" counts each established connection twice, once per direction. An idle or deleted connection is counted
+     * until its record is removed from the table.
      *
      * <p>"half_open_flows" has one entry for each TCP handshake and each {@code :per-datagram} flow. This count is a
      * few seconds old, because it comes from the last expiry scan.

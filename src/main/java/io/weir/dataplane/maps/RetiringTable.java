@@ -13,8 +13,8 @@ import java.util.Set;
 record RetiringTable(BpfMap map) {
 
     /**
-     * The proxy number of a marker entry; no real proxy has it. The map has one marker entry for each interface, in
-     * addition to the entries for the interface's proxies.
+     * A proxy number that no real proxy has. Each interface gets one extra entry with this number, so that the map
+     * lists the interface even if it has no proxies left.
      */
     private static final int NO_PROXY = 0;
 

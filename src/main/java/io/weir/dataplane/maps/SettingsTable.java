@@ -213,8 +213,10 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that describe this host's interfaces.
      *
-     * @param special a bit mask of the interfaces that strip VLAN tags or belong to a bond; see the map {@code links}
-     * @param slots cached entries of the map {@code local_macs}. {@link NodeAbi#localMacSlot} gives each entry's index
+     * @param special a bit mask of the interfaces that strip VLAN tags or belong to a bond. The map {@code links} has
+     *     the details
+     * @param slots a small cache of this host's MAC addresses, copied from the map {@code local_macs}.
+     *     {@link NodeAbi#localMacSlot} computes the array index of each entry
      */
     void writeLinks(int special, long[] slots) {
         write(NodeAbi.Settings.SPECIAL_INTERFACES, special);

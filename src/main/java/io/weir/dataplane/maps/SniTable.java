@@ -51,8 +51,8 @@ final class SniTable {
      * Notes that a listener was removed. Its proxy may be gone too, and may have left SNI counters behind. Those
      * counters are deleted by {@link #forgetOrphans}, at the latest when an SNI route is next added or removed.
      *
-     * <p>One such cleanup is enough for a whole configuration change, because the change removes listeners first and
-     * routes afterwards.
+     * <p>A configuration change removes listeners before it removes routes. The cleanup therefore runs once for the
+     * whole change, not once for each listener.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;

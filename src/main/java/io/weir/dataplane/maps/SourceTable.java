@@ -62,7 +62,7 @@ public final class SourceTable {
     }
 
     /**
-     * Returns a function that maps an address's number to the address, and caches the results. The function is not
+     * Returns a function that looks up a source address by its number. The function caches its results and is not
      * thread-safe. Use it for only one scan of the flow table, because a number may later be given to another address.
      */
     public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {

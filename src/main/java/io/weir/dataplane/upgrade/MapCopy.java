@@ -111,8 +111,8 @@ final class MapCopy {
     }
 
     /**
-     * Copies counters into a map that is not in use yet. Skipped fields (see {@link #between}) keep their values in the
-     * destination map.
+     * Copies counters into a map that is not in use yet. Does not overwrite the fields that were passed to
+     * {@link #between} as {@code skipped}.
      */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {
@@ -150,7 +150,7 @@ final class MapCopy {
         }
         int lost = 0;
         for (int i = 0; i < count; i++) {
-            // Retry one entry at a time. The failed batch may already have written its first entries.
+            // Retry one entry at a time. The failed batch may have written some entries; put() counts those as copied.
             lost += put(key(batchKeys, i), value(batchValues, i)) ? 0 : 1;
         }
         return lost;

@@ -23,8 +23,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Copies BPF maps of another size or version to new maps while traffic continues. Java does not write the flows
- * directly. It sends commands to the new BPF programs, which insert and count the flows. There are three steps:
+ * Copies the old BPF maps to new maps after a resize or an upgrade, while traffic continues. Java does not write the
+ * flows directly. It sends commands to the new BPF programs, which insert and count the flows. There are three steps:
  *
  * <ol>
  *   <li>A first pass copies everything.
@@ -33,7 +33,7 @@ import java.util.function.Predicate;
  * </ol>
  *
  * <p>The second pass does not copy established flows again, because that could revive a flow that ended after the
- * switch. As a result, the copy of a busy flow may lack its last second of updates.
+ * switch. So the new table may miss the changes that a busy flow made in the last second before the switch.
  *
  * <p>Flow expiry is paused during the copy. That is not possible if the old maps belong to another Weir version. Flows
  * can then expire in the old maps, and {@link #closeEnded} closes their copies.
@@ -41,14 +41,14 @@ import java.util.function.Predicate;
 final class Migration {
 
     /**
-     * The maps that an upgrade does not copy directly.
+     * The maps that an upgrade does not copy directly. Their contents are handled as follows:
      *
      * <ul>
-     *   <li>The new BPF programs insert the flows, with their counters and source ports.
-     *   <li>The kernel or this process refills the caches and scratch maps.
-     *   <li>Rate limits restart with full token buckets.
-     *   <li>Packet counts by reason code are dropped, because the codes may differ between versions.
-     *   <li>The peers resend the replicated flows.
+     *   <li>Flows: the new BPF programs insert them, with their counters and source ports.
+     *   <li>Caches and scratch maps: the kernel or this process refills them.
+     *   <li>Rate limits: they restart with full token buckets.
+     *   <li>Packet counts by reason code: they are dropped, because the codes may differ between versions.
+     *   <li>Replicated flows: the peers resend them.
      * </ul>
      */
     private static final Set<String> NOT_COPIED = Set.of(
@@ -226,9 +226,9 @@ final class Migration {
      * Closes the flows that expired in the old maps after they had been copied to the new table. Call {@link #complete}
      * on all migrations first.
      *
-     * <p>A flow counts as expired if it is in the new table but in no old map. If the new table was already in use
-     * before the copy, live flows may have begun there, and no old map has those either. This method then does nothing,
-     * so that it does not close them by mistake.
+     * <p>A flow counts as expired if it is in the new table but in no old map. That rule does not hold if the new table
+     * was already in use before the copy: a live flow that began in the new table is in no old map either. In that case
+     * this method does nothing, so that no live flow is closed.
      *
      * @param earlier the migrations from all old sets of maps. There can be several sets after an interrupted upgrade
      * @param switched the time when the new programs began to replace the old ones, in jiffies

@@ -138,8 +138,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Load the SNI program, so that its maps are created. The method refusal() does this, and returns the
-            // kernel's error if loading fails. Ignore that error, because it affects only SNI routes.
+            // Load the SNI program, so that its maps are created. refusal() loads a program as a side effect, and
+            // returns the kernel's error, if any. Ignore that error, because it affects only SNI routes.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {

@@ -110,7 +110,7 @@ public record CheckResults(
         return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());
     }
 
-    /** Whether the latest report says that the target has failed, and comes from a peer or an operator. */
+    /** Whether the latest report about the target is a failure that a peer or an operator has reported. */
     boolean isFailedForPeer(ProxyTarget target) {
         Report report = reports.get(target);
         return report != null && !report.fact.healthy() && (report.peer.isPresent() || report.fact.byHand());

@@ -61,8 +61,9 @@ final class ConfigValidation {
     }
 
     /**
-     * Fills in each access list that is given only as a file name, from the copy that the node has already loaded. The
-     * file is not opened, because API callers must not be able to make the node read arbitrary files.
+     * Fills in the prefixes of each access list that only names a file. The prefixes come from a running proxy that has
+     * already loaded that file. The file is not opened, because API callers must not be able to make the node read
+     * arbitrary files.
      *
      * @throws RefusedException if no running proxy uses that file
      */
@@ -136,8 +137,8 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // Refuse a new route if its host name has not been looked up yet. After a lookup, the route is accepted
-            // even if no address was found.
+            // A source route can select clients by host name. Refuse such a route if it is new and its name has not
+            // been looked up yet. Any finished lookup is enough, even one that found no address.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

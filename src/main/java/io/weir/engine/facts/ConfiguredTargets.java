@@ -21,7 +21,7 @@ final class ConfiguredTargets {
 
     private ConfiguredTargets() {}
 
-    /** Returns all targets. For a host name, this includes its former addresses, because DNS may return them again. */
+    /** Returns all targets. The former addresses of a host name are included, because DNS may return them again. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(

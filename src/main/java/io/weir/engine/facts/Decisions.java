@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Finds this node's changes to targets' health, circuit breakers and drain state, for sending to its peers. */
+/** Finds the changes that this node must send to its peers. They concern health, circuit breakers and drains. */
 public final class Decisions {
 
     private Decisions() {}

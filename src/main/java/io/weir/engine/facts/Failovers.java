@@ -45,10 +45,11 @@ public final class Failovers {
     }
 
     /**
-     * Drains each failed target whose traffic has moved to a backup target, so that the traffic does not move back.
-     * Ends such a drain when the target is needed again. Returns the same state instance if nothing changes.
+     * Drains each failed target that a backup target has replaced. The drain keeps the traffic on the backup, even
+     * after the failed target recovers. This method also ends such a drain when the target is needed again.
      *
      * @param planned the proxies with the weights that were computed for this state
+     * @return the new state, or the same instance if nothing changes
      */
     public static State settled(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {
@@ -73,8 +74,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> sort(proxy.name(), groups.next(), targets, needed, replaced));
-        // A drain applies to all groups of the proxy. So do not end a target's drain while a backup still replaces that
-        // target in any group.
+        // A target can be in several groups of the proxy, but has only one drain for all of them. So keep the target
+        // drained as long as any group uses a backup in its place.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }

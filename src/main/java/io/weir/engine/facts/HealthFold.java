@@ -31,9 +31,10 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // An empty "change" means that the target's checks have stopped, so its status is dropped. The exception is
-            // the status UNKNOWN (not checked yet). The target may have been removed and then added again, and UNKNOWN
-            // makes it wait for its first check.
+            // An empty "change" means that the target's checks have stopped, so its status is dropped. But keep the
+            // status UNKNOWN (not checked yet). The checks may have stopped because the target was removed, and the
+            // target may have been added again since then. It must then stay UNKNOWN, so that it waits for its first
+            // check.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -176,9 +177,9 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is certainly down. A peer's failure report is not enough until this node has verified it.
-     * Otherwise a false report would put a healthy target into slow start, which begins whenever a target stops being
-     * down.
+     * Whether the target is certainly down. A peer's failure report counts only after this node has verified it. The
+     * reason is that a target begins slow start whenever it stops being down. If a false report counted, a healthy
+     * target would go through slow start afterwards.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

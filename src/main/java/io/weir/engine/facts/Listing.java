@@ -18,8 +18,8 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
     public static final Listing EMPTY = new Listing(List.of(), Set.of());
 
     /**
-     * The weight of a discovered target if its source specifies no weight. The value also stands for 100 % when {@link
-     * Member#asTarget} scales a weight.
+     * The weight of a discovered target if its source specifies no weight. {@link Member#asTarget} also divides by this
+     * constant to apply a percentage.
      */
     public static final int DEFAULT_WEIGHT = 100;
 

@@ -68,7 +68,8 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.Elsewhere> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            if (conditions.isDrained(target)) { // skip a drain that was saved but never applied
+            // A drain may have been saved but never applied. Restore only the drains that were applied.
+            if (conditions.isDrained(target)) {
                 drains.put(target, new PeerFacts.Elsewhere(fact, Map.of()));
             }
         });

@@ -51,8 +51,8 @@ public record Image(
     }
 
     /**
-     * The position of one Maglev table in the array of all tables. {@link #EMPTY} stands for "no table". It never
-     * occurs in an {@link Image}, which simply omits target groups that have no targets.
+     * The position of one Maglev table in the array of all tables. {@link #EMPTY} means "no table". An {@link Image}
+     * never contains {@code EMPTY}, because an image omits the target groups that have no targets.
      */
     public record Slice(int offset, int size) {
         public static final Slice EMPTY = new Slice(0, 0);
@@ -114,7 +114,7 @@ public record Image(
 
     public record Service(int proxy, int group, ServiceOptions options) {}
 
-    /** The map key of a route, which matches a proxy's connections by source address or by SNI server name. */
+    /** The map key of a route. A route selects connections by their source address or by their SNI server name. */
     public sealed interface Match {
         int proxy();
     }

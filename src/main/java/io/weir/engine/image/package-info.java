@@ -1,6 +1,6 @@
 /**
- * Describes the data path's BPF maps and attachments as an immutable value, called an image. This package also has the
- * writes that turn one image into the next, and the interfaces through which the engine writes maps and reads counters.
- * It depends only on the model.
+ * Describes the data path's BPF maps and attachments as an immutable value, called an image. This package also defines
+ * the write operations that turn one image into the next. The engine uses this package's interfaces to write maps and
+ * to read counters. The package depends only on the model.
  */
 package io.weir.engine.image;

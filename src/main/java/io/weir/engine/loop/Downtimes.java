@@ -59,8 +59,8 @@ final class Downtimes {
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
         // Forget the targets that were removed from the configuration. That needs the list of all configured targets,
-        // which is slow to build. So skip the work if every target in "periods" still has a health result: a removed
-        // target would have lost its result.
+        // which is slow to build, so a cheap test comes first. A removed target loses its health result. If every
+        // target in "periods" still has a result, none of them was removed.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.configuredTargets().ifPresent(periods.keySet()::retainAll);
         }

@@ -160,7 +160,7 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            // Wake the threads in awaitAfter() only now, so that the callers of submit() get their results first.
+            // Wake the threads in awaitAfter() last, so that the callers of submit() get their results first.
             publisher.wake();
         }
         return taken;

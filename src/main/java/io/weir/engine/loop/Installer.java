@@ -53,8 +53,8 @@ final class Installer {
     }
 
     /**
-     * Refuses a change that gives a proxy its first SNI route, if the kernel cannot load the SNI programs. Otherwise
-     * that proxy would stop accepting connections.
+     * Refuses to add SNI routes to a proxy that has none, if the kernel cannot load the SNI programs. Such a change
+     * would make the proxy stop accepting connections.
      *
      * <p>At startup, {@code before} is empty and nothing is refused. Refusing the initial configuration would stop
      * every proxy.

@@ -45,9 +45,10 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends the collected changes to the peers and starts collecting again. If failed health checks have opened a
-     * circuit breaker, the peers get only the check result and not the breaker's state. Peers can verify a check
-     * result themselves.
+     * Sends the collected changes to the peers, and starts collecting again.
+     *
+     * <p>Failed health checks can open a circuit breaker. In that case, only the check result is sent, and not the
+     * breaker's state. The reason is that peers can verify a check result themselves.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

@@ -39,7 +39,10 @@ final class PeriodicCounts {
     /** Each target's counters as they were last read for the circuit breakers, by target index. */
     private Map<Integer, Reading> previous = Map.of();
 
-    /** The target indices and proxy ids in the BPF maps. A removed target is listed until its index is freed. */
+    /**
+     * The target indices and proxy ids that the BPF maps use. A removed target stays in {@code targets} until its index
+     * is freed.
+     */
     private record Numbers(Map<Integer, Endpoint> targets, Map<String, Integer> proxies) {
         static Numbers of(Optional<ImagePlan> plan) {
             return plan.map(ImagePlan::ids)
@@ -159,7 +162,7 @@ final class PeriodicCounts {
     /**
      * Counts the connections whose proxy id is no longer in use, by target index. When a proxy's listener changes, the
      * proxy gets a new id, but its connections keep the old id. Weir can then no longer tell which proxy these
-     * connections belong to. To be safe, a drain of the target in any proxy waits for these connections.
+     * connections belong to. To be safe, every drain of their target waits for them, whichever proxy the drain is for.
      */
     private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
@@ -230,7 +233,10 @@ final class PeriodicCounts {
         return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
     }
 
-    /** Whether a drain's connections must be counted: it is running, or it timed out and connections remain. */
+    /**
+     * Whether the connections of a drained target must still be counted. This is true while the drain is running. After
+     * the drain has timed out, it is true as long as connections remain.
+     */
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;

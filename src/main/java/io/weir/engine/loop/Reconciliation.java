@@ -145,7 +145,7 @@ final class Reconciliation {
         }
     }
 
-    /** Invalidates the cached next hops if the network has changed. A failure is retried within a second. */
+    /** Invalidates the cached next hops if the network has changed. If that fails, it is retried within a second. */
     private void reportNetworkChange(long now) {
         if (networkChanged) {
             try {
@@ -157,7 +157,7 @@ final class Reconciliation {
         }
     }
 
-    /** Reads the data path's counters if it is time to. Returns whether the state may have changed. */
+    /** Reads the data path's counters if a read is due. Returns whether the state may have changed. */
     private boolean count(long now) {
         boolean isDue = countsAt <= now;
         try {

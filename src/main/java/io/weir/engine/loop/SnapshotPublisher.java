@@ -110,8 +110,8 @@ final class SnapshotPublisher {
      * Whether service discovery has removed the target. The engine keeps the state of a removed target for a while, but
      * must not publish health notices for it.
      *
-     * <p>The notices could be false. When a peer stops checking a target, the peer reports it as healthy, even if the
-     * target is still down.
+     * <p>Such a notice could be wrong. Peers stop checking a removed target. They then report the target as healthy,
+     * even if it is still down.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

@@ -60,7 +60,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     /**
      * The input for building one Maglev table.
      *
-     * @param members the targets, sorted by endpoint. A member with weight zero only keeps its existing UDP flows
+     * @param members the targets, sorted by endpoint. A target with weight zero gets no new flows, but keeps its
+     *     existing UDP flows
      * @param sizes the possible table sizes, best first
      */
     record TableDemand(List<Member> members, List<Integer> sizes, TableOrder order) {
@@ -198,8 +199,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
      *
      * <ul>
      *   <li>Its drain is still in progress.
-     *   <li>The proxy stores persistence entries, and the target is merely drained or has weight 0. FTP needs this,
-     *       because an open control connection can start data connections, which must reach the same server.
+     *   <li>The proxy stores persistence entries, and the target is excluded only because it is drained or has weight
+     *       0. FTP needs this: an open control connection can start data connections, which must reach the same server.
      * </ul>
      */
     private static boolean keepsClients(Place place, WeightInputs weighing) {

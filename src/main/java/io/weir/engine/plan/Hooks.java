@@ -30,7 +30,8 @@ public final class Hooks {
         Settings.XdpMode mode = desired.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state, replies).keySet()) {
-            // Loopback needs TC mode, because it has no native XDP and its packets have partial checksums.
+            // Use TC mode on the loopback interface if Weir attaches there for local clients, or automatically for the
+            // targets' replies. That interface has no native XDP, and its packets have partial checksums.
             boolean needsTc = name.equals(LOOPBACK)
                     && (isOnlyFound(state, replies, name)
                             || desired.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
@@ -92,7 +93,7 @@ public final class Hooks {
             names.remove(LOOPBACK);
         }
         // For a target at 127.0.0.1 or ::1, attach to the loopback interface only if a proxy translates between IPv4
-        // and IPv6. This node never takes over a peer's flow to such a target, because peers cannot reach it.
+        // and IPv6. Flows taken over from a peer do not matter here, because peers cannot reach such a target.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);

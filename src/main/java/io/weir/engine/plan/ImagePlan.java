@@ -42,8 +42,8 @@ public record ImagePlan(
     }
 
     /**
-     * Whether the BPF maps ({@code installed}) match this plan. If they do, every id in the maps is also in
-     * {@link #ids}.
+     * Whether the BPF maps ({@code installed}) match this plan. If they do, {@link #ids} already has every id that is
+     * in use, so the next plan need not collect the ids from the maps.
      */
     boolean isInstalled(Image installed) {
         return !isRecovered()
@@ -53,9 +53,7 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    /**
-     * Returns the map entries that can be reused. They belong to the proxies that {@code difference} does not affect.
-     */
+    /** Returns the results for the proxies that {@code difference} does not affect. The next plan can reuse them. */
     Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
         Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
         Predicate<Proxy> touched = difference.touched();

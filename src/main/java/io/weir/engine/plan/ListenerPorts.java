@@ -14,8 +14,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Updates the bitmap of listener ports. The data path ignores client packets to unmarked ports. To keep existing flows
- * working, the ports of a removed listener stay marked until its targets have no flows left.
+ * Updates the bitmap of listener ports. The data path ignores client packets to unmarked ports. When a listener is
+ * removed, its existing flows must keep working. So its ports stay marked until the listener's targets have no flows
+ * left.
  */
 final class ListenerPorts {
 
@@ -78,9 +79,11 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns the targets that keep the port of a removed listener marked in the bitmap. These are the listener's own
-     * {@code targets}, plus all targets that the configuration does not list. A flow that was taken over from a peer
-     * can use an unlisted target. The port of that flow is unknown here, so it may be the removed listener's port.
+     * Returns {@code targets} plus all targets that are not in the configuration. A removed listener's port stays
+     * marked in the bitmap while any of these targets has flows.
+     *
+     * <p>Targets outside the configuration are included because flows taken over from a peer can use them. This class
+     * does not know the ports of those flows, so any of them might use the removed listener's port.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -127,11 +130,11 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges from the BPF maps after a restart. The maps store flags for each single port,
-     * so adjacent ports with equal flags are merged into one range.
+     * Rebuilds the listeners' port ranges from the BPF maps after a restart. The maps store flags for each port, not
+     * ranges. So this method merges adjacent ports with equal flags into one range.
      *
-     * <p>The maps also have one bit for each block of 1,024 ports, which says whether the block may contain a range
-     * (see {@link #ranges}). If the bit is not set, the block's ports are restored as single ports.
+     * <p>It merges only where a range may have been configured. The maps record that with one bit per block of 1,024
+     * ports (see {@link #ranges}). In all other blocks, each port is restored separately.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

@@ -74,8 +74,8 @@ final class ProxyNumbers {
     }
 
     /**
-     * Returns the map keys of a proxy's listeners. There are keys for each VIP, or for each existing interface if the
-     * proxy has no VIP. A single port needs one key, and a port range needs several.
+     * Returns the map keys of a proxy's listeners. Each VIP gets its own keys. If the proxy has no VIP, each of its
+     * interfaces that exists gets its own keys. A single port needs one key, and a port range needs several.
      */
     static List<ServiceKey> serviceKeys(Proxy proxy, State state) {
         List<ServiceKey> keys = new ArrayList<>();

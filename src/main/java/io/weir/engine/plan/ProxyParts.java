@@ -73,8 +73,8 @@ final class ProxyParts {
     }
 
     /**
-     * Returns the indices of the targets in new and changed groups, keyed by the port range of their listener.
-     * Unchanged groups are not recomputed, so they add nothing to the result.
+     * Maps each port range of a listener to the indices of that listener's targets. The result covers only the target
+     * groups that are new or changed, because the other groups are not recomputed.
      */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;
@@ -251,8 +251,8 @@ final class ProxyParts {
          * Computes the target indices and Maglev tables of a target group. Returns {@code last} if nothing has changed.
          *
          * @param last the previous result for this group, if any
-         * @param same false if {@code served} has changed since {@code last} was computed
-         * @param served whether a listener or route uses the group; an unused group gets no Maglev tables
+         * @param same whether {@code last} was computed with the same value of {@code served}
+         * @param served whether a listener or route uses the group. An unused group gets no Maglev tables
          */
         private GroupPart group(
                 Group group,

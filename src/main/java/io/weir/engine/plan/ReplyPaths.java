@@ -10,8 +10,7 @@ import java.util.Set;
 /**
  * Counts how many targets send their replies through each interface.
  *
- * @param paths the interface of each target. The counts were computed from this map, and are computed again when the
- *     engine's state has a new map
+ * @param paths the interface name of each target. This map is kept to detect when the counts must be recomputed
  * @param targets the number of targets, by interface name; see also {@link #LOOPBACK_ADDRESS}
  */
 public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {

@@ -26,20 +26,23 @@ import java.util.stream.Stream;
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
- * @param inherited the interfaces that an earlier process attached. It is unknown which proxies listened there, so
- *     every proxy with a flow older than {@code startedAt} is assumed to have done so
+ * @param inherited the interfaces that an earlier process attached. Their former proxies are unknown. So any proxy with
+ *     a flow from before {@code startedAt} counts as a former proxy
  * @param startedAt when this process first computed the map contents
  */
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /** A safety margin for flow ages. Ages are rounded to seconds, and a flow may begin during a map update. */
+    /**
+     * Flows are treated as this much older than reported. Their ages are rounded to seconds. Also, a flow may still
+     * begin on an interface while its last listener is being removed from the maps.
+     */
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * After a restart, reads from the BPF maps which interfaces stay attached only for their open connections. The maps
-     * do not store when an interface lost its last listener, so this is assumed to have happened just now. The
-     * interface may then stay attached longer than necessary, but is never detached too early.
+     * Restores the state from the BPF maps after a restart. The maps list the interfaces that stay attached only for
+     * their open connections. They do not say when an interface lost its last listener, so the current time is used.
+     * The interface may then stay attached longer than necessary, but is never detached too early.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
@@ -53,7 +56,8 @@ public record Retirements(
 
     /**
      * @param proxies the ids of all proxies, by name
-     * @param wanted the attachments that are needed for listeners or replies, or that an operator has requested
+     * @param wanted the attachments that must exist: those for listeners, those for replies, and those that an operator
+     *     has requested
      */
     Retirements next(
             State state, Map<String, Integer> proxies, Map<String, Hook> wanted, Installed installed, long now) {
@@ -119,9 +123,9 @@ public record Retirements(
     /**
      * Returns the attachments of the interfaces that stay attached only for old connections, by interface name.
      *
-     * <p>These interfaces switch to a newly configured XDP mode only if it is {@code AUTO} or {@code TC}, which work
-     * with every driver. A driver might refuse any other mode. The new configuration would then fail because of an
-     * interface that it does not even use.
+     * <p>If the configured XDP mode changes, these interfaces normally keep their old mode. Their driver might refuse
+     * the new mode, and the new configuration would then fail because of an interface that it does not use. They do
+     * switch to {@code AUTO} or {@code TC}, because these modes work with every driver.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.desired().orElseThrow().settings().xdpMode();

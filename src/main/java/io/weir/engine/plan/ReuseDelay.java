@@ -8,7 +8,7 @@ import java.util.Set;
 /** Defines how long a freed id or table in the BPF maps must stay unused before it is allocated again. */
 public final class ReuseDelay {
 
-    /** How long a freed group id or Maglev table stays unused, so that packets in flight can finish with it. */
+    /** How long a freed group id or Maglev table stays unused. Packets in flight may still need it for a moment. */
     static final long IN_FLIGHT_MS = 2_000;
 
     private static final Duration TARGET = Duration.ofSeconds(60);
@@ -30,8 +30,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the target indices whose reuse delay has passed. These targets now wait only for their last flow to end.
-     * The delay starts when the target is removed, or when one of its listeners is removed.
+     * Returns the indices of the targets whose reuse delay has passed. A target's delay starts when the target or one
+     * of its listeners is removed. After the delay, only the target's remaining flows can still hold up the reuse.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

@@ -12,7 +12,7 @@ final class SliceSpace {
     /** The number of entries in the BPF array of Maglev slots (see bpf/abi/config_maps.h). */
     static final int CAPACITY = 4_194_304;
 
-    /** A large Maglev table is added only if at most this many entries are then in use. Small tables get the rest. */
+    /** Large Maglev tables may fill the array only up to this many entries. The rest is reserved for small tables. */
     private static final int FOR_ANY = CAPACITY / 2;
 
     private static final int FOR_SMALL = CAPACITY / 4 * 3;

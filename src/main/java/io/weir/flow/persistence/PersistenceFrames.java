@@ -14,8 +14,9 @@ import java.util.Optional;
 import java.util.stream.Gatherers;
 
 /**
- * The wire format of session persistence entries. A frame starts with a version byte. Its top bit is set in persistence
- * frames, and clear in flow frames. The entries follow. Each entry has these fields, with their sizes in bytes:
+ * The wire format of session persistence entries. A frame consists of a version byte, followed by the entries. The top
+ * bit of the version byte is 1 in persistence frames, and 0 in flow frames. Each entry has these fields, with their
+ * sizes in bytes:
  *
  * <pre>
  * group (4)  client's address  prefix length (1)  server's address  [port (2)]  age (4)  time left (4)
@@ -31,7 +32,7 @@ public final class PersistenceFrames {
 
     private PersistenceFrames() {}
 
-    /** Whether a frame contains session persistence entries rather than flows, which use the same link. */
+    /** Whether a frame contains session persistence entries rather than flows. One link carries both kinds of frame. */
     public static boolean isPersistenceFrame(byte[] frame) {
         return frame.length > 0 && frame[0] < 0;
     }

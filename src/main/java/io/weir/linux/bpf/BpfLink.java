@@ -16,7 +16,7 @@ import java.util.List;
 
 /**
  * A BPF link: a program that is attached to a hook. The program stays attached as long as a descriptor or a pin refers
- * to the link. It can be replaced without missing a packet.
+ * to the link. The program can be replaced without missing a packet.
  */
 public final class BpfLink implements AutoCloseable {
 
@@ -83,7 +83,10 @@ public final class BpfLink implements AutoCloseable {
         return hasAttachType(TCX_INGRESS);
     }
 
-    /** Whether the kernel knows this attach type. Queries the programs on lo, which fails for an unknown type. */
+    /**
+     * Whether the kernel knows this attach type. This method queries the programs of that type on the loopback
+     * interface. The query fails if the type is unknown.
+     */
     static boolean hasAttachType(int type) {
         try (Arena arena = Arena.ofConfined()) {
             return QUERY.call(LOOPBACK_INDEX, type, 0, MemorySegment.NULL, MemorySegment.NULL, arena.allocate(JAVA_INT))

@@ -41,7 +41,10 @@ public final class BpfMap implements AutoCloseable {
     /** BPF_F_INNER_MAP and BPF_F_MMAPABLE. BPF_F_MMAPABLE is set to make the values start at a page boundary. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
-    /** The batch size for reading a map. Batches read millions of entries a second; single lookups read 500,000. */
+    /**
+     * How many entries are read in one batch. Batches can read millions of entries per second, while reading one entry
+     * at a time reaches only 500,000 per second.
+     */
     private static final int ENTRIES_PER_BATCH = 4096;
 
     private final Descriptor descriptor;
@@ -60,7 +63,10 @@ public final class BpfMap implements AutoCloseable {
         return new BpfMap(Pins.open(pin));
     }
 
-    /** Creates an inner array for a map of maps. Its number of entries may differ from the inner map's declaration. */
+    /**
+     * Creates an array that can be stored in a map of maps. The array may have any number of entries, regardless of the
+     * size that the outer map declares for its inner maps.
+     */
     public static BpfMap innerArray(String name, int valueSize, int entries) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = Libbpf.options(arena, 32); // struct bpf_map_create_opts, leading fields only

@@ -129,7 +129,10 @@ public final class OwnFiles {
         return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
     }
 
-    /** Atomically replaces a file or symlink. Outside /run/weir, this never widens the permissions of the file. */
+    /**
+     * Atomically replaces a file or symlink. The new file gets no permission that the old file lacked, unless the file
+     * is under /run/weir.
+     */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = name(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
@@ -280,7 +283,8 @@ public final class OwnFiles {
         if (Entry.of(existing(directory)).filter(OwnFiles::isOwn).isEmpty()) {
             return;
         }
-        try (Stream<Path> held = Files.list(directory)) { // safe, as untrusted users can no longer replace entries
+        // After close(), untrusted users cannot replace the directory's entries, so it is safe to process them.
+        try (Stream<Path> held = Files.list(directory)) {
             for (Path each : held.toList()) {
                 if (Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)) {
                     closeAll(each);

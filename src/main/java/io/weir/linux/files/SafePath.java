@@ -30,8 +30,9 @@ public final class SafePath {
     }
 
     /**
-     * Returns the path with symlinks resolved. The file need not exist, and it may belong to an untrusted user. A
-     * caller that relies on the file's content must therefore also call {@link #requireOwner}.
+     * Returns the path with symlinks resolved. The file at the end of the path need not exist. Unlike the directories
+     * and symlinks that lead to it, that file may belong to an untrusted user. So a caller that relies on the file's
+     * content must also call {@link #requireOwner}.
      *
      * @throws UntrustedFileException if an untrusted user owns or could replace a directory or symlink on the path
      */

@@ -128,10 +128,13 @@ public final class Neighbours implements AutoCloseable {
      */
     public void confirm(int interfaceIndex, byte[] address, int protocol) {
         probe(interfaceIndex, address, protocol);
-        manage(interfaceIndex, address, protocol); // restore the managed flag, which the state change cleared
+        manage(interfaceIndex, address, protocol); // probe() clears the managed flag, so set it again
     }
 
-    /** Checks now whether a neighbour still has its cached MAC address. The entry is unconfirmed until it answers. */
+    /**
+     * Checks now whether a neighbour still has its cached MAC address. The entry stays unconfirmed until the neighbour
+     * answers.
+     */
     public void probe(int interfaceIndex, byte[] address, int protocol) {
         socket.change("probing a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
     }

@@ -84,7 +84,7 @@ public final class NetworkChanges implements AutoCloseable {
         poll.end();
     }
 
-    /** Closes the socket. The thread that calls {@link #await} must call this when it is done. */
+    /** Closes the socket. The waiting thread must call this method after its last call to {@link #await}. */
     public void release() {
         poll.release();
     }

@@ -78,8 +78,11 @@ public final class Bird {
     }
 
     /**
-     * Returns the BFD state of each neighbour in lower case, keyed by its address both with and without the zone. BFD
-     * must be queried separately, because a BGP session stays up even if the router has never answered BFD.
+     * Returns the BFD state of each neighbour, in lower case. Each state is stored under two keys: {@code ADDRESS} and
+     * {@code ADDRESS%INTERFACE}.
+     *
+     * <p>BFD must be queried separately from BGP, because a BGP session stays up even if the router has never answered
+     * BFD.
      *
      * @throws IOException if BIRD cannot be queried; the message includes advice
      */

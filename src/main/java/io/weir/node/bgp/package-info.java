@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Passes the VIPs and source prefixes to BIRD for announcement, and queries the state of its BGP and BFD sessions. */
+/**
+ * Tells the routing daemon BIRD which VIPs and source prefixes to announce. Also asks BIRD for the state of the BGP and
+ * BFD sessions.
+ */
 package io.weir.node.bgp;

@@ -123,8 +123,8 @@ public final class ConnectionResets {
     }
 
     /**
-     * Resets the TCP connections to the given targets. In direct server return, closing connections are reset too,
-     * because the server may still be sending after the client's FIN.
+     * Resets the established TCP connections to the given targets. With direct server return, also resets the
+     * connections that are already closing, because the server may still be sending after the client's FIN.
      *
      * @param directReturn the numbers of the proxies in {@code :dsr} mode
      */

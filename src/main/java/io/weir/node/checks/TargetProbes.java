@@ -54,9 +54,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile boolean hasFirstResults;
 
     /**
-     * The targets that proxies with service discovery had at startup. A starting node waits for the health checks of
-     * these targets, but not of targets that are discovered later. New targets may keep arriving, so the node might
-     * otherwise never become ready.
+     * The targets of all proxies that use service discovery, recorded at startup. A starting node waits for the first
+     * health checks of these targets. It does not wait for targets that are discovered later. Otherwise a steady stream
+     * of new targets could keep the node from ever becoming ready.
      */
     private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 
@@ -150,8 +150,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     }
 
     /**
-     * Sets the targets whose health checks are delegated to peers. Delegation does not reset a target's health status.
-     * When a target is no longer listed, this node checks it immediately.
+     * Sets the targets that peers check instead of this node. The targets keep their health status. If a later call
+     * omits one of these targets, this node checks that target immediately.
      */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {

@@ -37,7 +37,7 @@ public final class AddressHook {
     private HookSchedule schedule = new HookSchedule(now());
     private volatile Optional<String> failure = Optional.empty();
 
-    /** A command from {@code :commands}, and the addresses that it must route to this host. */
+    /** The hook command from {@code :commands}, and the IP addresses that the command must move to this host. */
     private record Job(String name, List<String> command, List<String> addresses) {
 
         List<String> words(Call call) {
@@ -117,9 +117,10 @@ public final class AddressHook {
     }
 
     /**
-     * Runs the hook program once, gives the result to the schedule, and returns whether the call succeeded. If this node
-     * loses one of the addresses, the program is killed so that it cannot compete with the new master. Its child
-     * processes are killed before this returns.
+     * Runs the hook program once, records the result in {@code schedule}, and returns whether the call succeeded.
+     *
+     * <p>If this node loses one of the addresses during the call, the program is killed. Otherwise the program could
+     * compete with the new master for the address. The program's child processes are killed before this method returns.
      */
     private boolean run(Job job, Call call) throws InterruptedException {
         try (ProcessReaper reaper = new ProcessReaper()) {

@@ -22,7 +22,10 @@ import java.util.Optional;
  * pause then doubles up to 10 s. The calls never stop, because a split brain can also move the addresses away.
  *
  * <p>A failure does not reset the pause to 1 s. Otherwise a failing API, or two competing masters, could exhaust the
- * API's rate limit. As an exception, a single 1 s pause is used to verify a {@code take} quickly.
+ * API's rate limit.
+ *
+ * <p>Two kinds of {@code take} are always verified after only 1 s: the first attempt to take the addresses, and a
+ * successful attempt that follows a failed one.
  */
 final class HookSchedule {
 
@@ -43,7 +46,7 @@ final class HookSchedule {
     private long dueAt;
     private long pauseMs = FIRST_PAUSE_MS;
 
-    /** How often the hook was told to take the addresses since it last confirmed that they are routed here. */
+    /** The number of {@code take} calls since the last successful {@code status} call. */
     private int takes;
 
     private boolean hasTakeFailed;
@@ -94,8 +97,8 @@ final class HookSchedule {
     }
 
     /**
-     * Records that the hook gave no exit code. If the command was {@code status}, this counts as an error of the hook,
-     * because it is still unknown where the addresses are routed.
+     * Records that a call of the hook ended without an exit code. For {@code status}, this always counts as an error,
+     * because the call did not reveal where the addresses are routed.
      */
     void unanswered(String why, long now) {
         if (next == Call.STATUS) {

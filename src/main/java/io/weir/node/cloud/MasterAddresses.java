@@ -34,7 +34,10 @@ public final class MasterAddresses {
     private final Supplier<Set<String>> nodes;
     private final long started;
 
-    /** Whether a VRRP daemon was ever seen on this host. That implies a peer, even if the daemon stops later. */
+    /**
+     * Whether a VRRP daemon was ever seen on this host. If so, this node is assumed to have a peer, even after the
+     * daemon stops.
+     */
     private boolean hasSeenVrrp;
 
     /**

@@ -206,10 +206,10 @@ public final class Discovery implements AutoCloseable {
     }
 
     /**
-     * Starts watching the sources, and begins to read those that are not in use yet. A source is in use if it is
-     * already watched and is part of the running configuration.
+     * Watches the sources and begins to read them. A source is not read again if it is already watched and belongs to
+     * the running configuration.
      *
-     * @return the sources that were not in use
+     * @return the sources that this call has begun to read
      */
     private synchronized List<WatchedSource> watch(List<TargetSource> sources) {
         if (!isStarted && !isClosed) {

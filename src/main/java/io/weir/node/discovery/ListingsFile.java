@@ -42,7 +42,7 @@ final class ListingsFile {
         this.file = new LineFile(path, OwnFiles.FOR_ALL, MAX_BYTES);
     }
 
-    /** Returns the lists by source. A file that is damaged or of a later version is ignored as a whole. */
+    /** Returns the stored target list of each source. Ignores the whole file if it is damaged or has a newer format. */
     Map<String, Listing> read() {
         try {
             return file.read().map(text -> parse(text.lines().toList())).orElse(Map.of());
@@ -78,7 +78,10 @@ final class ListingsFile {
         return listings;
     }
 
-    /** Replaces the file, or removes it if there are no lists. Returns the reason for a failure. */
+    /**
+     * Writes the target lists to the file, or removes the file if {@code listings} is empty. Returns an error message
+     * if the write fails.
+     */
     Optional<String> write(Map<String, Listing> listings) {
         if (listings.isEmpty()) {
             file.remove();

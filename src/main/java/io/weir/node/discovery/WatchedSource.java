@@ -241,8 +241,9 @@ final class WatchedSource {
 
     /**
      * Whether a changed target list must wait until its new host names resolve. An unresolved name contributes no
-     * target, so the list would be incomplete. All clients could then go to a backup target, or to the first name that
-     * resolves. A server that was only renamed would briefly disappear.
+     * target, so using the list too early would leave out servers. For example, a server that was only renamed would
+     * briefly disappear. If no name had resolved yet, all clients could go to a backup target. If only one name had
+     * resolved, all clients could go to that server.
      */
     private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
         boolean isPending = names.stream()

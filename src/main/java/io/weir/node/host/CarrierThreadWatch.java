@@ -56,9 +56,9 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a carrier in only two cases: a task arrives in an empty queue, or the queue becomes full. The
-        // task from check() is still queued, which rules out the first case. So fill the queue with no-op tasks until a
-        // carrier starts.
+        // The JDK starts a new carrier thread only if a task arrives in an empty queue, or if the queue becomes full.
+        // The queue is not empty, because it still holds the task that check() started. So fill the queue with no-op
+        // tasks until a carrier thread starts.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

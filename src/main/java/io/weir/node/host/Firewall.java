@@ -118,7 +118,10 @@ final class Firewall {
         return chain.startsWith(FIREWALLD);
     }
 
-    /** Returns the firewalld zone of the packet's interface. The chain that selects zones varies between versions. */
+    /**
+     * Returns the firewalld zone of the packet's interface. Two chains are searched, because different firewalld
+     * versions select the zone in different chains.
+     */
     Optional<String> firewalldZone(FirewallPacket packet) {
         return Stream.of("filter_INPUT_ZONES", "filter_INPUT_POLICIES")
                 .flatMap(chain -> rules.getOrDefault(FIREWALLD + chain, List.of()).stream())

@@ -4,7 +4,8 @@ import io.weir.model.IpAddress.Family;
 import java.util.Optional;
 
 /**
- * A sample packet for evaluating nftables rules. If a rule tests an unknown field, its result is unknown.
+ * A sample packet for evaluating nftables rules. The sample has values for only some packet fields. If a rule tests any
+ * other field, we cannot tell whether the rule matches.
  *
  * @param hook "input" or "forward"
  * @param protocol the protocol's name in nftables

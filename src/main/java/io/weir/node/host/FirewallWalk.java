@@ -23,7 +23,10 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     enum Outcome {
         ACCEPTED,
         DROPPED,
-        /** The chain ended without a verdict: evaluation continues after the jump, or the policy applies. */
+        /**
+         * The chain ended without a verdict. If a jump led to this chain, evaluation continues after that jump.
+         * Otherwise the base chain's policy applies.
+         */
         ENDED,
         /** The outcome is unknown, because it depends on a rule that cannot be evaluated. */
         UNSURE

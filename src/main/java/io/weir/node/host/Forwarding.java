@@ -16,14 +16,14 @@ import java.util.stream.Stream;
  * Finds interfaces on which IP forwarding was disabled. Weir enables forwarding when it attaches to an interface,
  * because the data path cannot look up routes otherwise.
  *
- * @param sysctls reads a value below /proc/sys/net; returns an empty string if it does not exist
- * @param stacked returns the names of the devices on top of an interface
+ * @param sysctls reads a file under /proc/sys/net; returns an empty string if the file does not exist
+ * @param stacked returns the names of the virtual devices, such as macvlans, that are stacked on an interface
  */
 public record Forwarding(Function<String, String> sysctls, Function<String, List<String>> stacked) {
 
     private static final String ALL_IPV6 = "ipv6/conf/all/forwarding";
 
-    /** Creates the check for the current interfaces of the calling thread's network namespace. */
+    /** Creates an instance for the calling thread's network namespace. The list of interfaces is read only once. */
     public static Forwarding ofThisHost() {
         List<NetworkLink> links = NetworkLink.all();
         return new Forwarding(
@@ -40,11 +40,11 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Reports a problem for each forwarding sysctl that is off. If the sysctl belongs to an attached interface,
-     * {@code GET /ready} fails too.
+     * Reports a problem for each forwarding sysctl that is off. If the sysctl belongs to an attached interface, the
+     * problem also makes {@code GET /ready} fail.
      *
-     * <p>Devices on top of an attached interface, such as a macvlan, cause only a warning. That is because the data
-     * path forwards most packets before they reach such a device.
+     * <p>If the sysctl belongs to a device stacked on an attached interface, such as a macvlan, the problem is only a
+     * warning. That is because the data path forwards most packets before they reach such a device.
      *
      * @param families the address families of the targets on other hosts
      */
@@ -67,7 +67,10 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                 .toList();
     }
 
-    /** Returns the first forwarding sysctl that is 0. For IPv6, {@code conf/all} comes first, as it sets the others. */
+    /**
+     * Returns the first forwarding sysctl that is 0. For IPv6, {@code conf/all} is checked first, because writing it
+     * also sets the sysctl of every interface.
+     */
     private Stream<String> off(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")

@@ -25,9 +25,10 @@ import java.util.stream.Stream;
 /**
  * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
  *
- * <p>This class reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale. The
- * result is empty if VRRP is not in use. VRRP is in use if keepalived is running, or if keepalived reported a role and
- * then ended without a clean shutdown.
+ * <p>This class reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale.
+ *
+ * <p>The result is empty if keepalived has never run or has shut down cleanly. If keepalived reported a role and then
+ * died, the VIPs on the interfaces are still returned.
  */
 public final class HeldVips {
 
@@ -42,9 +43,9 @@ public final class HeldVips {
      * Describes the VIPs that this host holds, for messages to the operator. An item normally looks like "192.0.2.1 on
      * eth0". The VIPs come from the listeners in the pinned BPF maps.
      *
-     * <p>The VIPs can be unknown, because the maps are unreadable or a listener accepts any address. If no VIP is found
-     * in that case, the result names the VRRP instances in which this host is the master. An item then looks like
-     * "those of VI_1", meaning the VIPs of the instance "VI_1".
+     * <p>This method may find no VIP because the maps are unreadable, or because a listener accepts any address. It
+     * then lists the VRRP instances in which this host is the master. For the instance "VI_1", the item is "those of
+     * VI_1".
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -84,7 +85,10 @@ public final class HeldVips {
                         .toList();
     }
 
-    /** Returns the listeners' addresses, if BPF maps are pinned. The set is empty if the maps cannot be read. */
+    /**
+     * Returns the listeners' addresses from the pinned BPF maps. Returns an empty Optional if no maps are pinned.
+     * Returns an empty set if maps are pinned but cannot be read.
+     */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);
@@ -107,8 +111,9 @@ public final class HeldVips {
     }
 
     /**
-     * Whether any program has a VRRP socket (IP protocol 112) in the calling thread's network namespace. This looks for
-     * sockets because neither the service user nor a container can see keepalived's process.
+     * Whether any program has a VRRP socket (IP protocol 112) in the calling thread's network namespace. The socket
+     * reveals keepalived even if Weir cannot see its process. That is the case if Weir runs as the service user or in a
+     * container.
      */
     public static boolean hasVrrpSocket() {
         return Stream.of("raw", "raw6")
@@ -145,7 +150,10 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** Returns the VIPs in keepalived's configuration. Empty if keepalived is down or the list may be incomplete. */
+    /**
+     * Returns the VIPs in keepalived's configuration file. Returns empty if keepalived is not running. Also returns
+     * empty if the file may not list all VIPs, for example because it uses variables.
+     */
     static Optional<Set<IpAddress>> moving() {
         return keepalived()
                 .map(HeldVips::fileOf)

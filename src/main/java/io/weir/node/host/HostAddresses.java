@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * A snapshot of this host's addresses.
  *
  * @param all the addresses of all interfaces
- * @param ethernet the addresses of Ethernet interfaces, each with its interface name; no loopback, dummy or tunnel
+ * @param ethernet the addresses of Ethernet interfaces, each with its interface name. Loopback, dummy and tunnel
+ *     interfaces are left out
  * @param networks the networks of the Ethernet addresses
  */
 public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet, Set<Cidr> networks) {
@@ -82,7 +83,10 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .collect(Collectors.toSet());
     }
 
-    /** The Ethernet interface that has this address, and so answers ARP or neighbour discovery for it. */
+    /**
+     * Returns the Ethernet interface that has this address. That interface answers ARP or neighbour discovery requests
+     * for the address.
+     */
     public Optional<String> answering(IpAddress address) {
         return Optional.ofNullable(ethernet.get(address));
     }

@@ -51,9 +51,9 @@ public final class HostListeners {
     }
 
     /**
-     * {@link #resolved} splits a proxy into one proxy per VIP. This method joins the parts again if the proxy
-     * translates between IPv4 and IPv6. Checking such a proxy needs all of its VIPs. For example, its IPv4 VIP can be
-     * the NAT source address for the clients of its IPv6 VIP.
+     * Merges the parts of each proxy that translates between IPv4 and IPv6. The parts come from {@link #resolved},
+     * which splits a proxy into one proxy per VIP. A translating proxy must be checked with all of its VIPs together.
+     * For example, its IPv4 VIP can be the NAT source address for the clients of its IPv6 VIP.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         return resolved

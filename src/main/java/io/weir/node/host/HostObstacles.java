@@ -101,8 +101,8 @@ public final class HostObstacles {
     /**
      * Returns only the warnings of {@link #beforeStart}. Used by {@code weir setup --from}.
      *
-     * <p>Weir's source addresses count as addresses that keepalived moves on a failover. The running keepalived does
-     * not move them yet, but it will once it has its new configuration.
+     * <p>This method assumes that keepalived moves Weir's NAT source addresses on a failover. The running keepalived
+     * does not move them yet, but it will once it has loaded its new configuration.
      */
     public static List<String> exposures(Desired desired) {
         return Finding.texts(fixed(desired)

@@ -27,9 +27,9 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to look for new targets. This class tells the engine on which interface a new target's replies arrive.
-     * The engine then attaches the data path to that interface. A short delay is harmless: until then, the data path
-     * translates the replies when they leave this host (TC egress).
+     * How often to look for new targets. For each new target, this class reports the interface on which its replies
+     * arrive, and the engine attaches the data path there. A short delay is harmless. Until that interface is attached,
+     * the data path translates the replies as they leave this host (TC egress).
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -121,7 +121,8 @@ public final class HostWatch implements AutoCloseable {
     private void pollTargets() {
         polls++;
         Map<Integer, Endpoint> before = polledTargets;
-        // The engine replaces this map only if a target is added or removed. So != is a cheap first test for a change.
+        // The engine creates a new map of targets only when a target is added or removed. So the test below first
+        // compares the references, which is cheap.
         polledTargets = engine.snapshot().targets();
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0

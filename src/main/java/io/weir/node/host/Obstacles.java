@@ -91,7 +91,7 @@ public final class Obstacles {
                 FirewallPacket.input(family, "tcp", from, Optional.of(port)));
     }
 
-    /** Reports a firewall that drops VRRP advertisements, which would make both nodes take the VIPs. */
+    /** Reports a firewall that drops VRRP advertisements. Without them, two nodes would take the same VIPs. */
     public Optional<Finding> ofAdverts(String from, Family family) {
         return droppedInput(
                 "VRRP adverts",

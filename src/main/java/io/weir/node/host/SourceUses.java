@@ -53,8 +53,8 @@ public final class SourceUses {
 
     /**
      * Returns the addresses that this host can use right now for source NAT toward the target. Only VIPs and configured
-     * source addresses count, not the host's own address. They must be assigned to an Ethernet interface, so the result
-     * is empty on a VRRP backup.
+     * source addresses count, not the host's own address. An address must also be assigned to one of this host's
+     * Ethernet interfaces. A VRRP backup has none of these addresses, so its result is empty.
      */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
@@ -68,9 +68,8 @@ public final class SourceUses {
     }
 
     /**
-     * Returns the source NAT addresses that one proxy's targets see. A target on this host is left out, because it sees
-     * the clients' own addresses. The exception is a local target whose connections are translated between IPv4 and
-     * IPv6.
+     * Returns the source NAT addresses that one proxy's targets see. A target on this host normally sees the clients'
+     * own addresses. So such a target is included only if its connections are translated between IPv4 and IPv6.
      */
     static List<SourceUse> of(
             Proxy proxy,
@@ -134,8 +133,9 @@ public final class SourceUses {
                 .findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // A listener without an address accepts any local address as its VIP. So the VIP is not known in advance, and
-        // the source may be either the VIP or this host's address. Report both.
+        // The source is the VIP if the VIP is in the target's subnet, and this host's own address otherwise. A listener
+        // without an address accepts any local address as its VIP. For such a listener, either source is possible, so
+        // report both.
         Stream<SourceUse> ofOwnFamily =
                 proxy.listen().address().isEmpty() && route.get().network().isPresent()
                         ? Stream.of(asVip, asHost)

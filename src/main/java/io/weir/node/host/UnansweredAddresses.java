@@ -19,7 +19,7 @@ public final class UnansweredAddresses {
     /**
      * Starts ARP or neighbour discovery for each on-link address that this host does not have. Does not block.
      *
-     * @return the addresses that have not yet answered the requests of an earlier call
+     * @return the addresses that an earlier call has queried, and for which no reply has arrived yet
      */
     public static Set<IpAddress> ask(Set<IpAddress> addresses, HostAddresses host) {
         Map<IpAddress, Integer> links = new HashMap<>();

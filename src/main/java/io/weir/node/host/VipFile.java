@@ -51,8 +51,8 @@ public final class VipFile {
     /**
      * Builds the file's lines. Each line has an address, and the interface whose subnet contains that address.
      *
-     * <p>The lines must be the same on master and backup. So the host's /32 and /128 subnets are ignored: the VIPs are
-     * assigned as such subnets, but only on the master.
+     * <p>The lines must be the same on master and backup. But only the master has the VIPs, which appear as /32 or /128
+     * subnets on its interfaces. So this method ignores all subnets of those sizes.
      */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()

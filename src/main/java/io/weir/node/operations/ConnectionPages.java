@@ -166,10 +166,9 @@ final class ConnectionPages {
 
         private SortedCursors walk() {
             close();
-            // The scan can read only the keys, or the whole flows. It needs the whole flows in two cases:
-            // - There is a filter.
-            // - The buffer is small. Keys of timed-out flows could fill it, which would force another scan.
-            // With a large buffer, the keys of timed-out flows are harmless, because next() skips these flows.
+            // If there is no filter and the buffer is large, the scan reads just the key of each flow. The buffer then
+            // also gets the keys of timed-out flows, which next() skips later. In a small buffer, those keys could take
+            // up all the room and force another scan.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

@@ -19,7 +19,7 @@ import java.util.Queue;
  * batches are sorted, stored in native memory, and merged by {@link #take}. Add all cursors before taking any. Not
  * thread-safe.
  *
- * <p>When the capacity is reached, only the half of the cursors that sort first is kept. The caller gets the dropped
+ * <p>When the capacity is reached, the second half of the sorted cursors is dropped. The caller gets the dropped
  * cursors by scanning the flow table again.
  */
 final class SortedCursors implements AutoCloseable {
@@ -41,8 +41,8 @@ final class SortedCursors implements AutoCloseable {
 
     /**
      * The upper limit for new cursors; empty until the capacity is first reached. Each time the capacity is reached,
-     * the larger half of the cursors is dropped, and the largest remaining cursor becomes the limit. {@link #add} drops
-     * cursors above the limit, so that the result has no gaps.
+     * the second half of the sorted cursors is dropped. The last remaining cursor becomes the limit. From then on,
+     * {@link #add} drops cursors that sort after the limit, so that the result has no gaps.
      */
     private Optional<Cursor> bound = Optional.empty();
 

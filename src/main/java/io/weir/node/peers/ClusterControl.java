@@ -123,7 +123,10 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return joining;
     }
 
-    /** Reports which peers are in sync. Reads the member list last, to omit any peer that dies meanwhile. */
+    /**
+     * Reports which peers are in sync. A peer may die while this method runs. The member list is read last, so that
+     * such a peer is reported as gone.
+     */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> withFacts = asked.stream().filter(service.facts()::isInSync).collect(Collectors.toSet());
         ReplicationStatus flows = service.replication();

@@ -192,7 +192,7 @@ public final class ClusterService implements AutoCloseable {
         return !askPeers().inService().isEmpty();
     }
 
-    /** Returns why the ready peers could not take over all of this node's connections; empty if they could. */
+    /** Checks that the ready peers can take over all of this node's connections. Returns any obstacle. */
     public Optional<String> takeoverObstacle() {
         PeerReadiness peers = askPeers();
         return peers.inService().stream()
@@ -210,7 +210,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** Tells peers that this node cannot take a VIP whenever {@code out} is true. {@code out} must not block. */
+    /** While {@code out} is true, this node tells peers that it cannot take a VIP. {@code out} must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -250,7 +250,7 @@ public final class ClusterService implements AutoCloseable {
     /**
      * Keeps a starting node from taking a VIP until it has fetched the cluster's configuration from its peers.
      *
-     * @param unfetched describes the configuration versions (revisions) that are still missing; empty if none is
+     * @param unfetched describes the missing configuration versions (revisions); empty if nothing is missing
      */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
@@ -263,8 +263,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Waits for a configuration change. This node cannot store a peer's flow whose target or proxy is unknown here. So
-     * when the targets or proxies change, it asks the peers to resend such flows.
+     * Waits for a configuration change. If the targets or proxies have changed, asks the peers to resend the flows that
+     * this node could not store earlier because their target or proxy was unknown.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
             throws InterruptedException {
@@ -363,9 +363,9 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Gives each node its own share of the source NAT ports, in node id order. If node A fails, the targets may have
-     * connections from A that were never replicated. Node B's new connections use other ports, so they cannot collide
-     * with A's. The shares do not change when a node leaves, because the targets still have its connections.
+     * Gives each node its own share of the source NAT ports, in node id order. This avoids collisions after a failover:
+     * the targets may still have connections from the failed node that no other node knows about. For the same reason,
+     * the shares do not change when a node leaves.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

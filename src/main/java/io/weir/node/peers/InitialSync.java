@@ -28,8 +28,9 @@ public final class InitialSync {
     private final LongSupplier progress;
 
     /**
-     * The last value of {@code progress}. The stall timeout restarts whenever this value changes. The initial -1 makes
-     * the first poll count as a change, so the timeout starts only then, after the data path has loaded.
+     * The last value of {@code progress}. The stall timeout restarts whenever this value changes. The value starts at
+     * -1, so the first poll counts as a change and starts the timeout. The time that the data path takes to load before
+     * that poll does not count.
      */
     private long progressSeen = -1;
 

@@ -30,8 +30,8 @@ import java.util.stream.Collectors;
  * </ul>
  *
  * @param changed the new content, by file
- * @param ignored one warning for each file that is older than the stored copy. A missing file also gets a warning, if
- *     this node is the one that loaded it
+ * @param ignored one warning for each file that is older than the stored copy. There is also a warning for a missing
+ *     file, but only if the stored copy came from this node
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 

@@ -25,8 +25,8 @@ final class OrphanWait {
     private boolean hasAsked;
 
     /**
-     * @param ask queries the peers, which may take seconds. Returns empty if this node may continue. Returns the reason
-     *     to wait if a peer holds connections whose owner is down
+     * @param ask a function that queries the peers, which may take seconds. If a peer holds connections whose owner is
+     *     down, the function returns a message that explains the wait. Otherwise it returns empty
      */
     OrphanWait(Supplier<Optional<String>> ask) {
         this.ask = ask;

@@ -18,9 +18,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Prepares this node to take over replicated TCP connections whose target it does not know. The target may not be
- * discovered here yet, or may have been removed. The data path refers to each target by an index into its target map,
- * so this class asks the engine to assign an index. A UDP flow needs no index, because it gets another target.
+ * Prepares this node to take over replicated TCP connections to targets that it does not know. This node may not have
+ * discovered such a target yet, or may have removed it. The data path refers to each target by an index into its target
+ * map, so this class asks the engine to assign an index. UDP flows need no such help, because they can simply be sent
+ * to a different target.
  *
  * <p>A target gets no index in these cases, and its TCP connections then hang after a failover:
  * <ul>
@@ -40,9 +41,9 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Asks the engine to add the targets of these replicated flows to the data path's target map.
      *
-     * <p>Skips the flows of proxies with {@code :on-unhealthy :reset}. Such a proxy would treat the added target as a
-     * removed one, and reset the flow right after a takeover. If the target is not added, the flow only stalls. It can
-     * continue once this node discovers the target.
+     * <p>Skips the flows of proxies with {@code :on-unhealthy :reset}. These proxies reset connections to any target
+     * that is not in their target list. So adding the target would get the flow reset right after a takeover. Without
+     * the target, the flow only stalls, and can continue once this node discovers the target.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();

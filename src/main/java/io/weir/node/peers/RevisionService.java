@@ -173,7 +173,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** Returns the revision to restore if the user names none. Throws if the last change was an automatic rollback. */
+    /** Returns the default revision for a rollback. Throws if Weir has already undone the last change by itself. */
     private Header previous() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()

@@ -125,7 +125,10 @@ public final class SharedConfiguration implements AutoCloseable {
         return revisions;
     }
 
-    /** Returns the configuration differences of each live peer, by name. A peer that does not respond maps to empty. */
+    /**
+     * Maps the name of each live peer to the differences between its configuration and this node's. The value is an
+     * empty Optional if the peer does not respond.
+     */
     public Map<String, Optional<List<Change>>> differences() {
         Map<String, Optional<List<Change>>> found = new TreeMap<>();
         membership.ifPresent(members -> members.peers()

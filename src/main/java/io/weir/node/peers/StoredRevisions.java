@@ -34,7 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The configuration with which a node starts if it stores numbered configuration versions ({@code :revisions true}).
+ * A node's startup configuration when {@code :revisions true} is set. A revision is a stored, numbered version of the
+ * configuration.
  *
  * @param lists the directory of the node's configuration file, from which allow and deny lists may be read
  * @param revision the initial revision; empty if none is stored and the file has no proxies
@@ -104,8 +105,8 @@ public record StoredRevisions(
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
                     .orElse(own);
-            // Embed the allow and deny lists in the revision. A stored list can name the node that read its file. Leave
-            // that name out, so that all nodes build an identical revision.
+            // Embed the allow and deny lists in the revision. Do not record which node read each list's file, because
+            // all nodes must build an identical revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -124,8 +125,8 @@ public record StoredRevisions(
     /**
      * Throws if the node would start with an older configuration revision than the one that it ran last.
      *
-     * <p>The run record ({@code record}) stores which revision ran last. Without a usable run record, this method
-     * throws in two cases:
+     * <p>If {@code record} is missing or unreadable, the last revision is unknown. This method then throws in two
+     * cases:
      * <ul>
      * <li>The record is missing, and a revision newer than {@code start} is damaged. The node may have run that
      *     revision.
@@ -133,6 +134,7 @@ public record StoredRevisions(
      * </ul>
      *
      * @param start the revision that the node would start with
+     * @param record stores which revision the node ran last
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

@@ -77,9 +77,9 @@ public final class BackupTraffic {
     /**
      * Finds the proxies whose VIP is on another node, and maps each proxy's number to that VIP.
      *
-     * <p>Normally a VIP is on another node if no interface of this host has it. But a VIP outside the local subnets may
-     * be routed to the VRRP master without being on an interface. So such VIPs are left out if this node is the master
-     * of any VRRP instance.
+     * <p>Normally a VIP is on another node if no interface of this host has it. The exception is a VIP outside the
+     * local subnets: it may be routed to the VRRP master without being on an interface. If this node is the master of
+     * any VRRP instance, such a VIP may be its own, and is not returned.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -100,8 +100,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs of other nodes for which this node has forwarded traffic since the last poll. Two kinds of
-     * packets do not count:
+     * Returns the VIPs that other nodes hold, but whose traffic this node has forwarded since the last poll. Two kinds
+     * of packets are ignored:
      * <ul>
      * <li>Packets of a target that also serves one of this node's own VIPs. The counters are per target, so they do not
      *     show which VIP these packets belong to.

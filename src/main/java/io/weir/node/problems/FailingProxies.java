@@ -34,8 +34,8 @@ import java.util.stream.Collectors;
  * <p>This class reads failed connections from the {@link FailureLog}. It needs each connection's protocol and start
  * time, which the data path's counters do not record.
  *
- * <p>UDP is ignored. A single UDP request with its reply is not counted as a connection, so a working proxy could
- * appear to have only failures.
+ * <p>UDP is ignored. One UDP request and its reply do not count as a successful connection. A working UDP proxy could
+ * therefore appear to have only failures.
  */
 public final class FailingProxies {
 
@@ -48,14 +48,14 @@ public final class FailingProxies {
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
     /**
-     * Failed connections that began longer ago than this are ignored. For a handshake that timed out, the limit is
-     * longer by {@code :syn-timeout-sec}.
+     * A failed connection is ignored once it is older than this. Its age counts from the start of the connection. If
+     * its handshake timed out, {@code :syn-timeout-sec} is added to this limit.
      */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
     /**
-     * Reading the connection counters is slow, so each counter adds this much to the pause between two reads. For
-     * example, a node with 16,000 targets reads its counters every 8 seconds.
+     * Reading the connection counters is slow. So the pause between two reads is this duration times the number of
+     * counters. For example, a node with 16,000 targets reads its counters every 8 seconds.
      */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
@@ -71,9 +71,9 @@ public final class FailingProxies {
      * What is known about one proxy's successful connections.
      *
      * @param opened the total number of successful connections
-     * @param since failed connections that began before this time are ignored. Normally it is the time when
-     *     {@code opened} got its current value. If this host loses the VIP, it is moved to {@link #AFTER_FAILOVER}
-     *     after the loss
+     * @param since the cutoff time: failed connections that began earlier are ignored. The cutoff moves to the current
+     *     time whenever {@code opened} changes. If this host loses the VIP, the cutoff moves to the time of the loss
+     *     plus {@link #AFTER_FAILOVER}
      * @param reportFrom the earliest time at which the proxy may be reported as failing
      */
     private record Progress(long opened, Instant since, Instant reportFrom) {}
@@ -133,8 +133,9 @@ public final class FailingProxies {
     }
 
     /**
-     * Forgets a proxy's failed connections if this host has lost the proxy's VIP. This host gets no more connections to
-     * that VIP, so no successful connection could clear the warning. It would stay until the failures are too old.
+     * Forgets a proxy's failed connections if this host has lost the proxy's VIP. Normally a successful connection
+     * clears the warning about the proxy, but this host gets no more connections to that VIP. Without this method, the
+     * warning would stay until the failures are too old.
      *
      * <p>This method watches the host's addresses, because the node may not know its VRRP roles. A lost address is then
      * the only sign of a failover.
@@ -156,7 +157,7 @@ public final class FailingProxies {
     private boolean fails(ProxyStatus status, List<FailedConnection> recent) {
         Progress progress = byProxy.get(status.number());
         // Failure.INCOMPLETE means that a target answered the SYN, but the client never sent its ACK. This happens to
-        // healthy targets in a spoofed SYN flood. So report nothing if there was such a failure.
+        // healthy targets in a spoofed SYN flood. So do not report the proxy if any recent failure is INCOMPLETE.
         if (progress == null
                 || readAt.isBefore(progress.reportFrom())
                 || recent.stream().anyMatch(failed -> failed.failure() == Failure.INCOMPLETE)) {

@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Finds interfaces with IP forwarding disabled, although a NAT proxy needs it to reach targets on other hosts. */
+/**
+ * Finds interfaces on which IP forwarding is needed but disabled. A NAT proxy needs IP forwarding to reach targets on
+ * other hosts.
+ */
 public final class ForwardingOff {
 
     private volatile Optional<String> totalFailure = Optional.empty();

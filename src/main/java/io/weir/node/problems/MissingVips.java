@@ -22,11 +22,13 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds VIPs that should be assigned to this host but are not. The kernel answers ARP for an on-link VIP only if the
- * VIP is assigned. Routed VIPs and the data path need no assignment. What is reported depends on the host's VRRP role:
+ * Finds VIPs that should be assigned to this host but are not. An on-link VIP must be assigned, or the kernel does not
+ * answer ARP requests for it. A routed VIP works without being assigned, and so does the data path itself.
+ *
+ * <p>What is reported depends on the host's VRRP role:
  * <ul>
- * <li>Master, or no failover peer: if the host had the VIP earlier in this role, the VIP is reported as lost, and the
- *     node becomes not ready. Otherwise an on-link VIP is reported as missing.
+ * <li>Master, or no failover peer: a VIP that the host had earlier in this role is reported as lost, and the node
+ *     becomes not ready. Any other VIP is reported as missing if it is on-link.
  * <li>Unknown role: an on-link VIP is reported as missing if no other host answers for it.
  * <li>Any other role, such as backup: nothing is reported, because the VIP belongs on another host.
  * </ul>
@@ -102,14 +104,14 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> toStore = new TreeMap<>(held);
-        // Save only on-link VIPs. Any other VIP can reach this host by routing, even if it is not assigned to the host.
-        // So after a restart, such a VIP must not be reported as lost.
+        // After a restart, a saved VIP is reported as lost if the host no longer has it. That would be wrong for a
+        // routed VIP, which works without being assigned to the host. So save only on-link VIPs.
         toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
         stored.write(toStore);
         return outages;
     }
 
-    /** Returns a warning if keepalived has died, while its last notification still says master or backup. */
+    /** Returns a warning if keepalived has died and the last role that it reported was master or backup. */
     public Optional<String> staleRoles() {
         return Optional.of("keepalived has exited without reporting it, so the roles are out of date"
                         + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")

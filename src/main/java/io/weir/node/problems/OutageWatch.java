@@ -122,7 +122,10 @@ public final class OutageWatch implements AutoCloseable {
                         Duration.ofNanos(now - ended.first()).toSeconds()));
     }
 
-    /** Stops polling. Waits for a poll in progress, because the caller is about to close the BPF maps that it reads. */
+    /**
+     * Stops polling, and waits for a running poll to finish. Polls read the BPF maps, which the caller is about to
+     * close.
+     */
     @Override
     public void close() {
         scheduler.close();

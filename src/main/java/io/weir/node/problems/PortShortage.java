@@ -11,7 +11,10 @@ import java.util.OptionalLong;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** How long the problem stays reported after a refused SYN. This is longer than a client waits to retry. */
+    /**
+     * How long a port shortage is still reported after the last refused connection. This is longer than the time
+     * between a client's retries.
+     */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;

@@ -39,7 +39,10 @@ final class ProxyGroups {
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /** The proxy's target pools, each keyed by the effective weights of its targets. */
+    /**
+     * The proxy's target pools. The key of a pool maps each target to its effective weight, so groups with the same
+     * targets and weights share a pool.
+     */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
     /**
@@ -130,8 +133,8 @@ final class ProxyGroups {
     }
 
     /**
-     * Returns a message about the first target whose weight is only temporary. A weight is temporary during slow start,
-     * while the target's circuit is half-open, and while all targets are failing.
+     * Returns a message if any target has a temporary weight. The message names the first such target. A weight is
+     * temporary during slow start, while the target's circuit breaker is half-open, and while all targets are failing.
      */
     Optional<String> temporaryWeight() {
         return status.allTargets()

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * How long to retry when switching a proxy back to its normal weights. The switch needs a new lookup table, and the
-     * BPF map that holds these tables may be full. The space of an unused table becomes free after 2 s.
+     * The time limit for restoring a proxy's normal weights. Restoring them needs a new lookup table, so it fails if
+     * the BPF map of lookup tables is full. A retry can succeed, because an unused table is freed after 2 s.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
@@ -34,8 +34,8 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     }
 
     /**
-     * Restores the proxy's normal weights. Returns an error message on failure. The temporary weights may then still be
-     * in use.
+     * Restores the proxy's normal weights. If that fails, returns an error message, and the temporary weights may still
+     * be in use.
      */
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
@@ -49,8 +49,8 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     }
 
     /**
-     * Waits until the engine publishes its next state, which is a good time to retry: the engine may have freed the BPF
-     * map space of an old lookup table. Returns false after the deadline.
+     * Waits before a retry, until the engine publishes its next state. By then, the engine may have freed an old lookup
+     * table, which makes room for a new one. Returns false if the deadline has passed.
      */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());

@@ -69,7 +69,10 @@ final class TargetPool {
         return imbalance(0).isWithin(Imbalance.TOLERANCE_PERCENT);
     }
 
-    /** Whether to stop waiting for reconnections: all reset clients are back, or every target has its share. */
+    /**
+     * Whether the rebalance can stop waiting for clients to reconnect. It can stop if all clients whose connections
+     * were reset have reconnected, or if every target has its share of connections.
+     */
     boolean isSettled() {
         return absent() == 0 || imbalance(0).isWithin(0);
     }
@@ -96,9 +99,11 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Keep the old weights while the same targets are underloaded, so that the lookup table need not be rebuilt.
-        // The old weights remain correct. With least connections, they are the targets' normal weights. Otherwise they
-        // are the targets' shortfalls, and new connections shrink every shortfall by the same factor.
+        // If the same targets are still underloaded, keep the old weights, so that the lookup table need not be
+        // rebuilt. The old weights are still correct:
+        // - With least connections, they are simply the targets' normal weights.
+        // - With other algorithms, a target's weight is the number of connections that it lacks. New connections are
+        //   distributed in proportion to these numbers, so the ratios between the numbers stay the same.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

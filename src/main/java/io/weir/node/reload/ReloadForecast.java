@@ -28,8 +28,8 @@ public final class ReloadForecast {
      * Lists the edits in this file that the running node would refuse in a reload. Empty if no node runs with this
      * file, or if an error occurs.
      *
-     * @param isReplacement whether the file is meant to replace a node's configuration file. If so, the node may also
-     *     be found by the pin path that the file names
+     * @param isReplacement whether the file is meant to replace a node's configuration file. If so, and no node runs
+     *     with this file, this method looks for a node at the pin path that the file names
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {
@@ -52,7 +52,7 @@ public final class ReloadForecast {
         }
     }
 
-    /** @param served supplies the cluster-wide configuration (revision) that the node currently runs */
+    /** @param served supplies the revision that the node currently runs */
     static List<String> refusals(Path record, Desired edited, Supplier<Desired> served) {
         Desired running = ConfigFile.loadWritten(ReloadRecord.configuration(record));
         List<String> refusals = new ArrayList<>();

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 
 /**
  * Runs reloads asynchronously on a separate thread. All requests that arrive during a reload are merged into one
- * follow-up reload, which therefore sees every change made to the file before those requests.
+ * follow-up reload. Every request is thus followed by a new read of the file, so no edit is missed.
  */
 public final class ReloadRequests implements AutoCloseable {
 

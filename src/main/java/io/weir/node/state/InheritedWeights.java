@@ -103,8 +103,8 @@ final class InheritedWeights {
     }
 
     /**
-     * Returns the targets that have no Maglev slots for an unknown reason. The reason is known if {@code state} has a
-     * drain, a health override or a circuit breaker for the target.
+     * Returns the targets that have no Maglev slots. A target is omitted if {@code state} already explains why: it has
+     * a drain, a health override or a circuit breaker for the target.
      *
      * <p>As a side effect, marks the targets that do have slots as healthy in {@code state}.
      */

@@ -13,8 +13,8 @@ import java.util.List;
  * <p>The file with the node's id is left out on purpose. If it were removed, the id would change, and the peers would
  * report the old id as a dead node.
  *
- * @param revisions first the files that say which revision is running, then the stored revisions. Remove them in this
- *     order, because a node refuses to start if its running revision is missing
+ * @param revisions the revision files, in the order in which to remove them. The files that name the running revision
+ *     come before the stored revisions, because a node refuses to start if its running revision is missing
  * @param services the state of the node's services: access lists, discovered targets, drains and standby
  * @param roles the VRRP roles that keepalived last reported
  */

@@ -125,7 +125,8 @@ public final class StateStore implements AutoCloseable {
                 .collect(Collectors.toSet());
         inherited.ifPresent(image -> InheritedWeights.explain(image, desired, checked, addresses, state, engine.now()));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // If no data path was running, discard saved "healthy" results, so that each target must pass a check first.
+        // Unless this process took over a running data path, discard the saved "healthy" results. Each target must then
+        // pass a new health check first.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -172,9 +173,9 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the health file (observations) only after the file with the drains (decisions). Just after an upgrade,
-        // the old health file can be the only record of the draining targets. If it were overwritten first, a crash
-        // between the two writes would lose that record.
+        // The order of the writes matters: first "decisions", which holds the drains, then "observations". Just after
+        // an upgrade, the old "observations" file can be the only record of the draining targets. If that file were
+        // overwritten first, a crash between the two writes would lose the drains.
         observations.write(observationsOf(state));
     }
 

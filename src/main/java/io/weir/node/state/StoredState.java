@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
  * @param backSince when each target's recovery began
  * @param interfaces the interfaces that the operator has attached (true) or detached (false)
  * @param facts the target state that is shared with the cluster, with timestamps
- * @param draining the peers that drains must wait for. A drain completes when these peers, too, have no connections to
- *     the target
+ * @param draining the peers whose connections count during a drain. A drain completes only when neither this node nor
+ *     these peers have connections to the target
  * @param inherited the targets whose drain is only a guess, because the previous Weir version saved no state (see
  *     {@link InheritedWeights}). These drains are not sent to peers
  */

@@ -101,7 +101,7 @@ public final class KeepalivedFile {
     public List<String> withoutRefresh() {
         return instances.entrySet().stream()
                 // A VIP with a virtual MAC normally needs no gratuitous ARP, because switches learn that MAC from the
-                // VRRP advertisements. The exception is vmac_xmit_base, which sends them from the real MAC.
+                // VRRP advertisements. But with vmac_xmit_base, the advertisements come from the real MAC.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)

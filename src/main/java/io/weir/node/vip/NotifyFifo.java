@@ -136,7 +136,7 @@ final class NotifyFifo implements AutoCloseable {
     }
 
     private void recordError(IOException failed) {
-        // Java reports "?" for a user without a name. Show the placeholder USER in the advice instead.
+        // Java reports "?" for a user without a name. In that case, the chown command below shows "USER".
         String user = System.getProperty("user.name", "?").replace("?", "USER");
         String why = failed instanceof AccessDeniedException
                 ? "this user may not open it, probably because keepalived created it: chown " + user + " " + path

@@ -49,7 +49,10 @@ public final class VipWatch implements AutoCloseable {
     /** Infers the VRRP roles when keepalived's reports are not available. */
     public interface Inference {
 
-        /** Returns the known roles of the VRRP instances that report to this FIFO; empty if no VRRP daemon runs. */
+        /**
+         * Infers the role of each VRRP instance from the keepalived configuration that mentions this FIFO. Returns
+         * empty if no VRRP daemon is running.
+         */
         Optional<Map<String, Told>> roles(Path fifo);
     }
 

@@ -117,8 +117,8 @@ public record Diagnosis(
             BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         Snapshot snapshot = snapshots.get();
         int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
-        // A listener without an address matches by ingress interface, which is unknown here. Assume that routing is
-        // symmetric, and try the interface that leads to the client first.
+        // A listener without an address matches packets by their incoming interface. That interface is unknown here.
+        // Assume that routing is symmetric, and prefer the interface of the route to the client.
         List<HookStatus> hooks = snapshot.hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
                 .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != routeInterface)

@@ -137,8 +137,8 @@ final class Explainer {
 
     /**
      * Whether the connection would certainly be refused. If the user gave no client port, the connection might go to
-     * any of several targets. In that case, a refusal counts only if it applies to all targets, as the client's rate
-     * limit does.
+     * any of several targets. The result is then true only if the reason for the refusal applies to every target. The
+     * client's rate limit is such a reason.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1

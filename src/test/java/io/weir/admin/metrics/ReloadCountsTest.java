@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ReloadCountsTest {
 
     @Test
-    void a_refused_reload_reports_the_misspelt_key_instead_of_follow_up_errors() {
+    void a_refused_reload_reports_a_misspelt_key_even_if_another_error_comes_first() {
         ConfigException invalid = catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse("""
                 {:proxies [{:name "web" :default-target {:ip "10.0.0.1" :port 80}
                             :lisen {:interfaces ["eth0"] :port 80}}]}""", "weir.edn"));

@@ -121,7 +121,7 @@ class EventsTest {
         try (Reader reader = new Reader("")) {
             rig.admin.prepare(Rig.OPEN).run();
             force(false);
-            reader.until("event: weights"); // the keys are unchanged, so the stream continues
+            reader.until("event: weights"); // the API keys are unchanged, so the stream continues
             rig.admin.prepare(Rig.settings(Optional.of("correct-horse"))).run();
             reader.until("0"); // a zero-length chunk ends the HTTP response
         }

@@ -11,11 +11,12 @@ import org.junit.jupiter.api.Test;
 class ExplainApiTest {
 
     @Test
-    void the_list_of_failed_connections_suggests_weir_explain_but_explain_does_not_suggest_itself() {
+    void the_explain_command_omits_the_hint_to_run_the_explain_command() {
         try (Rig rig = new Rig(Rig.OPEN, Rig.WEB.replace(":name \"web\"", ":name \"web\" :mode :full-nat"))) {
             for (Failure failure : Failure.values()) {
                 rig.failures.add(failure, 40_000, Instant.now());
             }
+            // The list of failed connections does include the hint.
             assertThat(rig.get("/api/v1/connections/failed").body()).contains("'weir explain' shows the address");
             assertThat(rig.get("/api/v1/explain?client=198.51.100.7&vip=192.0.2.80:80")
                             .body())

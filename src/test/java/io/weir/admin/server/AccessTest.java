@@ -189,7 +189,7 @@ class AccessTest {
                 "localhost:8081 | null | 403",
                 "localhost | https://ops.example | 200",
             })
-    void without_an_api_key_a_foreign_host_or_origin_header_is_refused(String host, String origin, int status)
+    void without_an_api_key_headers_that_name_a_foreign_site_are_refused(String host, String origin, int status)
             throws IOException {
         AdminApi settings =
                 settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("https://ops.example"));

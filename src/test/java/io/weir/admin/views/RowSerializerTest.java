@@ -26,7 +26,7 @@ class RowSerializerTest {
 
     @ParameterizedTest
     @ValueSource(classes = {TargetHealthView.class, CircuitView.class, TargetTrafficView.class, VolumeView.class})
-    void a_row_has_the_same_json_as_with_the_default_serializer(Class<?> view) throws Exception {
+    void the_row_serializer_and_the_default_serializer_produce_identical_json(Class<?> view) throws Exception {
         ObjectMapper reflective = ViewJson.mapper(new JsonFactory())
                 .disable(MapperFeature.USE_ANNOTATIONS)
                 .build();

@@ -126,7 +126,8 @@ class NodeClientTest {
 
     @Test
     void a_409_response_for_a_full_table_is_an_error() throws IOException {
-        // Status 409 can also mean "the change was already made". The client must not confuse the two cases.
+        // The node answers 409 both for "the table is full" and for "the change was already made". The client must not
+        // mistake the first for the second.
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(409, 0);
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");

@@ -279,6 +279,7 @@ class CliTest {
         assertThat(err.toString()).isEqualTo("weir: nothing is pinned under /none\n");
     }
 
+    /** The tables are always aligned. The table of interfaces is printed only with -v. */
     @Test
     void status_prints_aligned_tables_and_lists_interfaces_only_if_verbose() {
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);

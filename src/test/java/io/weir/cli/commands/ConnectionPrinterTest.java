@@ -52,7 +52,7 @@ class ConnectionPrinterTest {
                 .put("idle-sec", 3);
     }
 
-    /** A page with shorter values keeps the earlier column widths, so it needs no new heading. */
+    /** The second page only has shorter values, so it gets no heading. The third page adds the column SNI ROUTE. */
     @Test
     void the_heading_is_printed_again_if_a_later_page_adds_a_column() throws IOException {
         ConnectionPrinter printer = new ConnectionPrinter(out, false);

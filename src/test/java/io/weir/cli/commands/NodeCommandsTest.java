@@ -36,7 +36,7 @@ class NodeCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_disabled_admin_api_is_reported_with_the_setting_that_enables_it() {
+    void commands_explain_how_to_enable_the_admin_api_if_it_is_disabled() {
         services.files.put("node.edn", ConfigFile.parse(Rig.WEB, "node.edn"));
         services.environment.put("WEIR_URL", "");
         String line =

@@ -92,7 +92,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251, only with --mode full-nat", "127.0.0.1, cannot reach the backend"})
-    void in_nat_mode_this_host_can_be_a_backend_only_if_it_has_no_peer(String own, String error) {
+    void only_a_single_node_can_be_its_own_backend_in_nat_mode(String own, String error) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
@@ -127,7 +127,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void setup_warns_that_joining_uses_up_the_token_even_if_nothing_is_written() {
+    void a_cancelled_join_or_dry_run_warns_that_the_join_token_is_used_up() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 
@@ -239,7 +239,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_name_that_is_too_long_is_refused_with_the_length_limit() {
+    void the_error_for_an_overlong_name_states_the_length_limit() {
         assertThat(setup("--dry-run", "--name", "n".repeat(60))).isZero();
         assertThat(setup("--dry-run", "--name", "n".repeat(61))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("--name", "1 to 60");

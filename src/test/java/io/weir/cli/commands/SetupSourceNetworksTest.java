@@ -58,7 +58,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void setup_warns_that_connections_cannot_fail_over_if_no_nat_source_prefix_is_given() {
+    void without_a_nat_source_prefix_setup_warns_that_connections_cannot_fail_over() {
         assertThat(setup(TWO_ARMS)).isZero();
         assertThat(out.toString()).contains("warning: connections will end with the node that opened them");
     }
@@ -112,7 +112,8 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void a_joining_node_gets_its_own_source_address_even_if_the_copied_configuration_has_no_comments() {
+    void a_node_can_join_with_a_configuration_that_has_no_comments() {
+        // The joining node must still get its own source address.
         assertThat(join(invitingFile().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSources("10.9.0.2");

@@ -62,7 +62,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_notes_that_failed_connections_are_totals_since_the_last_reboot_or_detach() {
+    void status_says_that_failures_are_counted_since_the_last_reboot_or_detach() {
         int proxy = rig.operations.status().proxies().getFirst().number();
         rig.counted.failures.add(new Failures(new Place(proxy, 0), Failure.DENIED, 4));
 

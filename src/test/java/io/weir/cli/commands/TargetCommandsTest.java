@@ -65,7 +65,7 @@ class TargetCommandsTest extends NodeCommandFixture {
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", call -> {
                     int number = requests.incrementAndGet();
                     call.getRequestBody().readAllBytes();
-                    if (number == 1 || number > 5) { // the other requests get no answer, as if the node had just died
+                    if (number == 1 || number > 5) { // requests 2 to 5 get no answer, as if the node had just died
                         String status = number == 1 ? "draining" : "completed";
                         call.sendResponseHeaders(200, 0);
                         call.getResponseBody()

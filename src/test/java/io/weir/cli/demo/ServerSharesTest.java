@@ -28,7 +28,7 @@ class ServerSharesTest {
     }
 
     @Test
-    void a_server_that_never_answered_counts_as_zero() {
+    void a_server_that_never_answered_has_a_traffic_share_of_zero() {
         ServerShares distribution = ServerShares.parse(List.of("web-1 10"), WEIGHTS);
         assertThat(distribution.counts()).containsEntry("web-2", 0).containsEntry("web-3", 0);
         assertThat(distribution.shares()).isEqualTo("   100.0     0.0     0.0");

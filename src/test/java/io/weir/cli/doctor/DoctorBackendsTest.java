@@ -101,8 +101,8 @@ class DoctorBackendsTest {
     }
 
     /**
-     * Doctor must report an unreachable backend. It must also report a backend that sends its replies through this
-     * host, because this host is the VRRP backup.
+     * Doctor must report an unreachable backend. This host is the VRRP backup, so replies must not pass through it.
+     * Doctor must therefore also report a backend that replies through this host.
      */
     @Test
     void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {

@@ -87,7 +87,7 @@ class ServiceChecksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"weir", "keepalived"})
-    void a_service_that_is_disabled_at_boot_is_a_warning(String service) {
+    void doctor_warns_if_a_service_is_not_enabled_to_start_at_boot(String service) {
         properties.put("UnitFileState " + service + ".service", "disabled\n");
         assertThat(examine()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Level.WARNING);

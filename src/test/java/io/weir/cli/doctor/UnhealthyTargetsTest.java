@@ -107,7 +107,8 @@ class UnhealthyTargetsTest {
                                     number <= unhealthy
                                             ? new Checked(Status.UNHEALTHY, "HTTP 500")
                                             : new Checked(Status.HEALTHY, ""))))));
-            rig.operations.enableStatistics(true); // a command returns only after the engine has handled earlier events
+            // Wait until the engine has handled the check results. Any command does that, so this one is arbitrary.
+            rig.operations.enableStatistics(true);
             String settings = ":settings {:admin-api {:enabled true :port %d}}"
                     .formatted(URI.create(rig.admin.url()).getPort());
             return UnhealthyTargets.examine(ConfigFile.parse("{" + proxies + settings + "}", "weir.edn"), reported);

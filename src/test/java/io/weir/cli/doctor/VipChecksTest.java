@@ -56,7 +56,7 @@ class VipChecksTest {
             include my more.vips   | BACKUP | 192.0.2.1  | WARNING .* does not expand.*
             ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* does not expand.*
             """)
-    void doctor_reports_vips_that_contradict_the_keepalived_configuration_or_the_vrrp_role(
+    void doctor_checks_the_vips_against_the_keepalived_configuration_and_the_vrrp_role(
             String line, String role, String held, String expected) throws IOException {
         Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
         assertThat(findings(FILE.replace("LINE", line), role, held)).matches(expected);

@@ -95,8 +95,9 @@ class TopFrameTest {
                 "bytes-to-client-per-sec":0.0}],"failed-without-target-per-sec":{"b":3.0}}""");
     }
 
+    /** A failure normally counts for its target. If no target was chosen, the failure counts for the proxy. */
     @Test
-    void failures_are_shown_per_target_or_per_proxy_if_no_target_was_chosen() throws IOException {
+    void failure_rates_are_shown_for_targets_and_for_proxies() throws IOException {
         TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))
                 .anyMatch(line -> line.matches("a +t1 +50 +0 +7 +1 .*"))

@@ -78,7 +78,7 @@ class DistributionFilesTest {
                 .contains("ManageForeignRoutes=no");
     }
 
-    /** On this host, BIRD's configuration is /etc/bird.conf, and is not in a subdirectory of /etc. */
+    /** Also checks that BIRD's configuration is found if it is /etc/bird.conf instead of in a subdirectory. */
     @Test
     void undoing_a_setup_removes_the_networkd_drop_ins_and_restarts_bird() throws IOException {
         write("etc/bird.conf", "");

@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_two_counting_intervals_for_a_dead_peer() {
+    void a_drain_waits_for_a_dead_peer_for_twice_the_drain_check_interval() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));

@@ -30,7 +30,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_with_drain_sharing_disabled_relays_drains_of_peers_without_applying_them() {
+    void drains_from_peers_are_relayed_but_not_applied_if_drain_sharing_is_off() {
         FactExchange exchange = exchange(new Sync(true, true, false, true, OptionalInt.empty()));
         exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
         assertThat(gossiped).isEmpty();

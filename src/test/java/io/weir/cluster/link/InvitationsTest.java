@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class InvitationsTest {
 
     @Test
-    void the_join_error_reports_a_refused_token_if_the_peer_does_not_know_the_token() throws Exception {
+    void joining_with_an_unknown_token_fails_with_a_refused_token_error() throws Exception {
         assertThat(failureAfter(Reply.noKey().bytes())).hasMessageContaining("refused the token");
     }
 

@@ -151,7 +151,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void a_node_answers_a_newer_client_with_the_highest_protocol_version_that_it_supports() throws IOException {
+    void a_node_replies_with_its_own_protocol_version_if_the_caller_is_newer() throws IOException {
         byte[] nonce = Hello.of(LinkKind.CONTROL, Pair.ONE, random).nonce();
         nonce[nonce.length - 1] = Hello.NEWEST + 1;
         Hello later = new Hello(

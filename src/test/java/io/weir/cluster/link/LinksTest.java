@@ -127,7 +127,7 @@ class LinksTest extends LinksFixture {
 
     @Test
     void sending_fails_instead_of_blocking_if_the_peer_stops_reading() throws Exception {
-        // The send queue is bounded, so it fills up.
+        // The receiver blocks on this latch and stops reading, so the sender's bounded queue fills up.
         CountDownLatch release = new CountDownLatch(1);
         Links to = node("127.0.0.1", "listener", Pair.ONE, (kind, peer, frame) -> {
             try {

@@ -52,7 +52,8 @@ final class Pair {
     /**
      * Runs a handshake between two nodes with the given keyrings.
      *
-     * @throws RefusedLinkException if either node refuses. If both do, this is the exception of the called node
+     * @throws RefusedLinkException if either node refuses the handshake. If both refuse, the answering node's exception
+     *     is thrown
      */
     static Pair of(Keyring callers, Keyring calleds, RecentNonces nonces) throws IOException {
         return of(handshake(CALLER, callers), handshake(CALLED, calleds), nonces, new Pipe(), new Pipe());

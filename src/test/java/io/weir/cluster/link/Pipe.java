@@ -4,7 +4,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
 
-/** A pipe between two threads that keeps everything that was written. */
+/** A pipe between two threads. It keeps a copy of all bytes that were written. */
 final class Pipe {
 
     private byte[] bytes = new byte[1024];
@@ -74,7 +74,7 @@ final class Pipe {
         return taken == 0 && length > 0 ? -1 : taken;
     }
 
-    /** Flips one bit of the byte at this offset in transit. */
+    /** Makes the pipe corrupt one byte by flipping a bit. {@code place} is the offset of that byte in the stream. */
     synchronized Pipe change(int place) {
         changed = place;
         return this;

@@ -36,7 +36,8 @@ class SessionCipherTest {
     }
 
     @Test
-    void libcrypto_is_available_so_that_both_implementations_are_tested() {
+    void libcrypto_is_available_on_the_test_host() {
+        // Without libcrypto, the other tests would cover only the JDK's cipher.
         assertThat(NativeGcm.OF_THIS_HOST).isPresent();
     }
 

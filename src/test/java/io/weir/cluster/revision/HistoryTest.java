@@ -67,7 +67,7 @@ class HistoryTest {
     }
 
     @Test
-    void different_initial_access_lists_are_a_conflict_until_the_configuration_changes() {
+    void initial_revisions_with_different_access_lists_conflict_until_a_second_revision_exists() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -79,9 +79,12 @@ class HistoryTest {
                 .isEmpty();
     }
 
-    /** A revision holds the configuration text and the access lists. Older Weir versions store only the text. */
+    /**
+     * Both revisions have the same configuration text. The revision {@code plain} has no access lists, because it comes
+     * from an older Weir version that stores only the text.
+     */
     @Test
-    void initial_revisions_with_and_without_access_lists_do_not_conflict() {
+    void two_initial_revisions_do_not_conflict_if_only_one_stores_the_access_lists() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);

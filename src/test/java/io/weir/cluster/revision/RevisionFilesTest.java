@@ -72,11 +72,11 @@ class RevisionFilesTest {
     }
 
     /**
-     * The file "running" records which configuration revision the node last ran. Weir normally pads this file. The test
-     * writes it without padding, which Weir must also accept.
+     * The file "running" records which configuration revision the node last ran. Weir pads this file with zeros. This
+     * test omits the zeros, and Weir must still accept the file.
      */
     @Test
-    void weir_can_read_format_1_of_the_file_that_names_the_running_revision() throws IOException {
+    void a_run_record_in_format_1_can_be_read() throws IOException {
         Files.writeString(
                 state.resolve("running"),
                 "weir-running 1\n" + ID + " 0123456789abcdef db.example\n"

@@ -24,7 +24,10 @@ class ForwardingKeysTest {
 
     private static final String FULL_NAT = ":mode :full-nat ";
 
-    /** Reads a file with one proxy. The arguments use ' for quotes, and V4 and V6 for a target of that family. */
+    /**
+     * Reads a configuration with one proxy. In the arguments, single quotes stand for double quotes. "V4" stands for an
+     * IPv4 target, and "V6" for an IPv6 target.
+     */
     private static ConfigFile file(String listen, String targets, String keys) {
         return ConfigFile.read(
                 "{:proxies [{:name 'p' :listen {:port 53 %s} :default-target [%s] %s}]}"

@@ -182,7 +182,7 @@ class SetupModesTest extends FirstHostFixture {
 
     @Test
     void a_BGP_setup_is_refused_with_NAT_mode_or_an_unusable_router() {
-        // The router must be directly connected, and must have the same IP version as the VIP.
+        // Three errors: NAT mode, an IPv6 router for an IPv4 VIP, and a router that is not directly connected.
         assertThatThrownBy(() -> routed(Mode.NAT, "203.0.113.80", "192.0.2.1"))
                 .hasMessageEndingWith("add --mode dsr or --mode full-nat");
         assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "2001:db8::1"))

@@ -141,9 +141,9 @@ class SetupTest extends FirstHostFixture {
     }
 
     @Test
-    void an_existing_vip_is_added_at_boot_only_if_the_service_already_adds_it() {
-        // The host already has the VIP 192.0.2.251. The argument of addressesToAdd() lists the addresses that the
-        // systemd service already adds at boot.
+    void the_systemd_service_keeps_adding_a_vip_that_it_has_added_before() {
+        // The host already has the VIP 192.0.2.251. In the first case, something else configured the VIP, so the
+        // service need not add it. In the second case, the service itself added the VIP, so it must keep doing so.
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

@@ -19,9 +19,11 @@ import org.junit.jupiter.api.Test;
 class ReasonsTest {
 
     /**
-     * The reasons whose verdict in {@code bpf/abi/reason.h} is DROPPED_ELSEWHERE. Their packets are dropped outside the
-     * usual BPF function {@code refuse()}, for example by a NIC. The BPF function {@code is_drop()} applies only to
-     * refused packets, so it returns false for these reasons.
+     * The reasons that {@code bpf/abi/reason.h} marks as DROPPED_ELSEWHERE.
+     *
+     * <p>The BPF function {@code refuse()} drops most unwanted packets. Packets with these reasons are dropped
+     * somewhere else, for example by a NIC. The BPF function {@code is_drop()} covers only the drops in
+     * {@code refuse()}, so it returns false for these reasons.
      */
     private static final Set<Reason> NEVER_REFUSED =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);

@@ -9,7 +9,7 @@ class SizesTest {
 
     @ParameterizedTest
     @CsvSource({"1, 0, 256", "100000, 0, 9344", "100000, 100000, 14000", "1000000, 1000000, 140000"})
-    void the_flow_table_is_sized_to_be_about_one_third_full_with_ipv4_flows(int connections, int shadows, int buckets) {
+    void at_the_connection_limit_ipv4_flows_fill_about_a_third_of_the_table(int connections, int shadows, int buckets) {
         assertThat(new Sizes(connections, false, shadows).buckets()).isEqualTo(buckets);
     }
 }

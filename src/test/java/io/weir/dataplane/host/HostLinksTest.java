@@ -78,7 +78,7 @@ class HostLinksTest {
     }
 
     @Test
-    void interface_accepts_its_own_mac_and_those_of_its_upper_devices() {
+    void an_interface_accepts_its_own_mac_and_the_macs_of_devices_stacked_on_it() {
         assertThat(host(_ -> false).localMacs())
                 .containsExactlyInAnyOrder(
                         at(CARD, CARD_MAC),

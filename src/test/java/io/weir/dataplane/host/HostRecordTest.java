@@ -80,7 +80,7 @@ class HostRecordTest {
     }
 
     @Test
-    void record_owned_by_another_user_is_refused() throws IOException {
+    void a_host_record_file_is_refused_if_another_user_owns_it() throws IOException {
         Files.createDirectories(FILE.getParent());
         Files.writeString(FILE, "sysctl\tipv4/conf/lo/forwarding\t0\n");
         Files.setAttribute(FILE, "unix:uid", 65534, LinkOption.NOFOLLOW_LINKS);

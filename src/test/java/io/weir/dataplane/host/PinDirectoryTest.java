@@ -33,7 +33,7 @@ class PinDirectoryTest {
     }
 
     @Test
-    void prepare_makes_the_map_directory_private_and_the_link_directory_readable() throws IOException {
+    void the_map_directory_is_made_private_and_the_link_directory_is_made_readable() throws IOException {
         Files.createDirectories(SET);
         Files.setPosixFilePermissions(ROOT, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(SET, PosixFilePermissions.fromString("rwxrwxrwx")); // as with umask 0

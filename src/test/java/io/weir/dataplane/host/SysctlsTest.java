@@ -24,8 +24,9 @@ class SysctlsTest {
         assertThat(Sysctls.root(mounted.resolve("absent"))).isEqualTo(OWN);
     }
 
+    /** If the host's directory is already mounted into the container, the error does not suggest mounting it. */
     @Test
-    void a_sysctl_error_suggests_a_volume_mount_only_if_the_containers_own_proc_sys_is_read_only() {
+    void the_error_suggests_a_volume_mount_only_for_a_read_only_sysctl_directory() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");
         assertThat(Sysctls.refused(OWN, SETTING, readOnly))
                 .hasMessageContainingAll("net.ipv4.conf.eth0.forwarding", "--volume /proc/sys/net:/host/proc/sys/net");

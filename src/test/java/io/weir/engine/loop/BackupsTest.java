@@ -71,7 +71,8 @@ class BackupsTest {
 
     @Test
     void without_failback_a_route_stays_on_its_backup_after_the_primary_recovers() {
-        // The source route has no backup, so it does return to the primary.
+        // 10.0.0.1 fails and recovers. The default route then stays on its backup, 10.0.0.3. The source route has no
+        // backup, so it uses 10.0.0.1 again.
         apply(
                 ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
         happen("-1");

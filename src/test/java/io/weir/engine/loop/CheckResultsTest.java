@@ -63,7 +63,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_new_target_has_weight_zero_until_its_first_health_check_and_then_its_full_weight() {
+    void a_new_target_has_weight_zero_until_it_passes_its_first_health_check() {
         healthy("web: eth0 80" + TWO);
 
         rig.apply(CHECKED, "web: eth0 80" + THREE);
@@ -213,7 +213,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void health_reports_from_peers_alone_cannot_take_all_targets_of_a_proxy_out_of_service() {
+    void failure_reports_from_peers_are_ignored_if_they_would_leave_no_target() {
         healthy("web: eth0 80 reject" + TWO);
 
         reported(1, false, 1);

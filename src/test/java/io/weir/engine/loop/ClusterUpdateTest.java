@@ -58,8 +58,9 @@ class ClusterUpdateTest {
         assertThat(weight()).isPositive();
     }
 
+    /** The target stays down until the cluster delivers a newer health report. */
     @Test
-    void a_target_that_an_operator_reports_as_unhealthy_stays_down_until_a_newer_report_arrives() {
+    void a_passing_local_check_does_not_override_an_unhealthy_report_from_an_operator() {
         rig.tell(update(
                 Map.of(TARGET, new SharedFact.Health(false, "its disk", at(1, PEER)).saidByHand()),
                 Map.of(),
@@ -167,8 +168,9 @@ class ClusterUpdateTest {
         assertThat(rig.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
+    /** Health reports from peers are kept. A drain that arrives later is still applied. */
     @Test
-    void disabling_drain_sharing_discards_only_the_peer_drains_that_have_already_arrived() {
+    void disabling_drain_sharing_discards_the_drains_received_from_peers_so_far() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(

@@ -74,8 +74,10 @@ class ConvergenceTest {
     }
 
     /**
-     * Creates an engine and applies up to {@code most} random events to it. {@code failing} makes map writes fail at
-     * random.
+     * Creates an engine and applies random events to it.
+     *
+     * @param most the maximum number of events
+     * @param failing whether writes to the BPF maps fail at random
      */
     private static RandomHistory history(Random random, int most, boolean failing) {
         RandomHistory history = new RandomHistory(failing);

@@ -13,8 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Part of the flow table is reserved for TCP connections in the NAT modes. Tests that this reserve is lifted if all
- * proxies use direct server return.
+ * Tests how much of the flow table direct server return (DSR) may use. Normally, part of the table is reserved for TCP
+ * connections in the NAT modes. Nothing is reserved if all proxies use DSR.
  */
 class DirectReturnTableShareTest {
 

@@ -61,7 +61,8 @@ class DowntimesTest {
     }
 
     @Test
-    void downtime_includes_forced_unhealthy_and_open_circuit_periods_but_not_drains() {
+    void a_drain_does_not_count_as_downtime() {
+        // Downtime is the time during which the target is unhealthy, is forced down, or has an open circuit.
         command(new Event.StartDrain(Optional.empty(), SERVER, Optional.empty()), 1);
         command(new Event.ForceHealth("web", SERVER, Optional.of(false)), 20);
         checked(Status.UNHEALTHY, 300);

@@ -40,7 +40,7 @@ class ObservedChangesTest {
     }
 
     @Test
-    void a_changed_interface_index_affects_proxies_that_listen_on_it() {
+    void a_changed_interface_index_affects_proxies_that_listen_on_that_interface() {
         ObservedChanges difference = since(BEFORE.withLinks(Map.of("eth0", new Event.Link(3))));
 
         assertThat(difference.touched().test(fixed)).isTrue();

@@ -99,7 +99,10 @@ final class RandomHistory {
         rig.dataplane.unreadable = kind == 3 && failures.nextInt(3) == 0;
     }
 
-    /** Adds or replaces a proxy. A replacement uses an Apply event. A new proxy uses Apply or AddProxy, at random. */
+    /**
+     * Adds or replaces a proxy. To replace one, it submits an {@code Apply} event. To add one, it chooses at random
+     * between {@code Apply} and {@code AddProxy}.
+     */
     private void put(Proxy proxy, Random random) {
         Proxy before = wanted.put(proxy.name(), proxy);
         allowAll();
@@ -305,8 +308,8 @@ final class RandomHistory {
      * Returns the listener's key with the protocol set to TCP. The test thus treats the TCP and UDP listeners on one
      * address and port as one listener.
      *
-     * <p>This prevents a false failure. While a proxy changes from TCP to UDP, its old TCP listener may briefly use the
-     * new routes, and that is allowed.
+     * <p>While a proxy changes from TCP to UDP, its old TCP listener may briefly use the routes of the new UDP
+     * listener. That is allowed, but the test would report an error if it told the two listeners apart.
      */
     private static ServiceKey place(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

@@ -59,7 +59,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_peers_target_stays_installed_while_it_has_flows_even_across_a_restart() {
+    void a_target_known_from_a_peer_stays_installed_after_a_restart_until_its_flows_end() {
         storeReplica();
         rig.restart();
         start();
@@ -73,7 +73,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void adding_a_peers_target_to_the_local_configuration_does_not_change_its_index() {
+    void a_target_known_from_a_peer_keeps_its_index_when_it_is_configured_locally() {
         storeReplica();
         apply(PEERS);
         storeReplica();
@@ -84,7 +84,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_removed_listeners_port_stays_installed_until_its_last_replicated_flow_ends() {
+    void the_port_of_a_removed_listener_stays_installed_until_the_last_replicated_flow_ends() {
         storeReplica();
         rig.submit(new Event.RemoveProxy("web")).join();
         rig.pass(AFTER_REUSE_DELAY_MS);

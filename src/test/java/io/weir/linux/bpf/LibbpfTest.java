@@ -130,7 +130,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_bpf_program_reads_a_memory_mapped_array_and_its_events_arrive_in_the_ring_buffer() {
+    void a_bpf_program_copies_values_from_a_mapped_array_to_a_ring_buffer() {
         object.load();
         try (BpfMap numbers = object.map("numbers").loaded();
                 BpfMap told = object.map("told").loaded();

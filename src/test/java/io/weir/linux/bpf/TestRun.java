@@ -76,9 +76,10 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
     }
 
     /**
-     * Creates a TC test run for a packet on the given interface.
+     * Creates a test run for a TC program.
      *
-     * @param arrival the index of the packet's ingress interface, or 0 for none
+     * @param interfaceIndex the index of the interface on which the program runs
+     * @param arrival the index of the interface on which the packet entered the host, or 0 for none
      */
     public static TestRun skb(byte[] packet, int interfaceIndex, int arrival) {
         return packet(packet).withContext(struct(SKB_BYTES, SKB_INTERFACE, interfaceIndex, SKB_INGRESS, arrival));

@@ -158,7 +158,7 @@ public final class XdpSocket implements AutoCloseable {
         handed += more;
         INT.setRelease(produced, 0L, handed);
         long result = SEND.callErrno(socket.number(), MemorySegment.NULL, 0L, MSG_DONTWAIT);
-        // These errors mean that some frames are left for the next call.
+        // Ignore EAGAIN, EBUSY and ENOBUFS. They only mean that some frames are left for the next call.
         if (result < 0 && result != -Errno.EAGAIN && result != -Errno.EBUSY && result != -Errno.ENOBUFS) {
             throw new KernelException("sending from an AF_XDP socket", (int) result);
         }

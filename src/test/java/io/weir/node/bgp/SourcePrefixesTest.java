@@ -19,9 +19,9 @@ class SourcePrefixesTest {
                 """.formatted(keys, settings), "weir.edn");
     }
 
-    /** Each address is announced as a host route (/32 or /128). */
+    /** A source address is announced only if it is inside a source network. It gets a host route (/32 or /128). */
     @Test
-    void a_node_announces_the_NAT_source_networks_and_its_own_addresses_in_them() {
+    void a_node_announces_the_NAT_source_networks_and_source_addresses() {
         String settings = """
                 :bgp {:enabled true} :source-networks ["10.9.0.0/28" "2001:db8:9::/64"]
                 :source-addresses ["10.9.0.1" "10.9.1.1" "2001:db8:9::1"]""";

@@ -88,7 +88,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_target_that_refuses_connections_gets_weight_0_and_health_subscribers_are_notified() throws Exception {
+    void a_target_that_refuses_connections_is_reported_unhealthy_and_gets_weight_0() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         try (Subscription<HealthNotice> notices = loadBalancer.health().subscribe(16)) {
             await(() -> weights().equals(List.of(100, 0)));
@@ -115,7 +115,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_failed_check_counts_as_a_local_fault_based_on_its_error_type() throws Exception {
+    void the_error_type_decides_whether_a_failed_check_is_blamed_on_this_host() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
         HealthTrack unhealthy =

@@ -52,7 +52,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void take_is_not_called_if_the_addresses_are_already_routed_to_this_node() {
+    void addresses_that_are_already_routed_to_this_node_are_not_moved_again() {
         isHere = true;
         assertThat(runUntil(60)).isNotEmpty().allMatch(call -> call.startsWith("status"));
     }
@@ -88,7 +88,7 @@ class HookScheduleTest {
         assertThat(schedule.failure()).isEmpty();
     }
 
-    /** The failure must be reported before the "take" hook runs and moves the addresses to this node. */
+    /** After the timeout, a "take" call moves the addresses to this node. The failure must be reported before that. */
     @Test
     void a_timeout_of_the_status_hook_is_reported_as_a_failure_at_once() {
         schedule.unanswered("it did not end in time", 0);

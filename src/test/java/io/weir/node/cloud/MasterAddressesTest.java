@@ -66,7 +66,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_with_a_peer_and_an_unknown_vrrp_role_owns_only_locally_assigned_addresses() {
+    void a_failover_node_owns_only_locally_assigned_addresses_if_its_role_is_unknown() {
         assertThat(select(":cluster {:enabled true}")).containsExactly(HELD);
         isVrrpRunning = true;
         assertThat(select("")).containsExactly(HELD);

@@ -323,7 +323,7 @@ class DiscoveryTest {
 
     /** The file takes effect as soon as its new host names are resolved, or else after one second. */
     @Test
-    void a_changed_target_file_waits_up_to_one_second_for_its_dns_lookups() throws IOException {
+    void slow_dns_delays_a_change_of_the_target_file_by_at_most_one_second() throws IOException {
         replace("10.0.0.1:80\n");
         WatchedSource source = watchedFile();
 

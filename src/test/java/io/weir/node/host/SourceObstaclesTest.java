@@ -96,7 +96,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void the_nat_source_address_defaults_to_the_VIP_only_for_targets_in_its_subnet() {
+    void the_VIP_is_the_default_nat_source_only_for_targets_in_the_same_subnet() {
         assertThat(Node.of(LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL, ":source-addresses [\"192.0.2.81\"]", NEAR).uses())
                 .containsExactly(use(SPARE, Origin.LISTED));
@@ -215,7 +215,8 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void cross_family_nat_to_a_local_target_warns_about_an_unassigned_source_address() {
+    void an_unassigned_IPv6_source_address_causes_a_warning_if_the_target_is_local() {
+        // The VIP is IPv4 and the target is IPv6, so Weir must translate the source even for a target on this host.
         String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";
         Endpoint local = Endpoint.of("2001:db8::251", 80);
 

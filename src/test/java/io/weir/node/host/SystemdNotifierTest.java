@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SystemdNotifierTest {
 
     @Test
-    void systemd_receives_ready_status_and_stopping_messages() {
+    void systemd_is_notified_at_start_after_a_status_change_and_at_shutdown() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("1 proxy");
         AtomicBoolean works = new AtomicBoolean(true);

@@ -56,9 +56,9 @@ class FlowEventAdapterTest {
     }
 
     /**
-     * A node learns of its flows in two ways before it replicates them: from events, and by scanning the BPF flow
-     * table. The table stores no IPv6 zone (%eth0), so the zone must also be removed from events. Otherwise peers would
-     * get two different records for one flow.
+     * A node finds the flows to replicate in two places: in events and in the BPF flow table. The table stores no IPv6
+     * zone (%eth0), so the zone must also be removed from events. Otherwise peers would get two different records for
+     * one flow.
      */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {
@@ -123,7 +123,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void an_idle_reset_is_replicated_as_a_deletion_with_the_idle_time() {
+    void resetting_an_idle_connection_sends_peers_a_deletion_that_includes_the_idle_time() {
         Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
         adapter.seen(

@@ -24,7 +24,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_node_finds_the_peer_that_still_holds_a_dead_nodes_connections() {
+    void a_node_finds_the_peer_that_holds_the_connections_of_a_dead_node() {
         ReplicationStatus.Peer inSync = new ReplicationStatus.Peer(true, true, true, 0, 0, 0, 0, 0, 0, 0, 0, 0);
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);
@@ -37,8 +37,9 @@ class PeerReadinessTest {
                 .contains(THREE);
     }
 
+    /** Peers that are out of service are ignored. */
     @Test
-    void a_peer_that_lacks_this_nodes_connections_is_reported_unless_it_is_out_of_service() {
+    void a_node_finds_the_peer_that_has_not_received_all_connections() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
         Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
 

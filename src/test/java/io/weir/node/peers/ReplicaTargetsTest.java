@@ -83,7 +83,7 @@ class ReplicaTargetsTest {
     }
 
     @Test
-    void a_target_that_loses_its_index_gets_a_new_one_if_replicated_flows_use_it() {
+    void a_removed_target_gets_a_new_map_index_if_replicated_flows_use_it() {
         Snapshot before = snapshot(Map.of(1, USED, 2, Endpoint.of("10.0.0.9", 80)));
 
         targets.changed(before, snapshot(Map.of(1, USED)));

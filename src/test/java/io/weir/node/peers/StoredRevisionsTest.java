@@ -98,7 +98,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void access_lists_in_the_first_revision_have_no_node_name_and_no_timestamp() throws IOException {
+    void the_first_revision_does_not_record_which_node_read_an_access_list_or_when() throws IOException {
         Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
         revisions = directory.resolve("empty");
 
@@ -123,7 +123,10 @@ class StoredRevisionsTest {
                 .hasMessageContainingAll("revision 2", "line 1 is no prefix");
     }
 
-    /** The old revision stores only the name of the list file. The file is emptied before the rollback. */
+    /**
+     * The old revision names the list file, but has no copy of its entries. The test empties the file and reloads. The
+     * rollback must still bring the entries back.
+     */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
         // The name of the access list cache file depends on :pin-path. Use a unique path to get a private cache.
@@ -172,8 +175,9 @@ class StoredRevisionsTest {
         }
     }
 
+    /** If only the process has restarted, the node still starts with the revision that it was running. */
     @Test
-    void a_missing_revision_directory_prevents_startup_after_a_reboot_but_not_after_a_restart() throws IOException {
+    void startup_after_a_reboot_fails_if_the_revision_directory_is_missing() throws IOException {
         Revision running = runWithList();
         Files.move(revisions, directory.resolve("gone"));
 

@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_backups_traffic_warning_clears_ten_seconds_after_the_traffic_stops() {
+    void a_vrrp_backup_stops_warning_ten_seconds_after_its_traffic_stops() {
         counts.connect(0, TARGET, 1, 1);
         counts.put(TARGET, 1, 100);
         assertThat(at(10)).isEmpty();
@@ -78,7 +78,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_to_a_vrrp_backups_own_address_causes_no_warning() {
+    void a_vrrp_backup_does_not_warn_about_traffic_to_its_own_address() {
         counts.connect(0, TARGET, 1, 1);
         for (int second = 10; second < 13; second++) {
             counts.connect(2, TARGET, second, 1);

@@ -164,7 +164,7 @@ class FailingProxiesTest {
         assertThat(at(4)).isEmpty();
     }
 
-    /** The node gets no VRRP roles in this test. It notices the failover only because the VIP leaves the host. */
+    /** keepalived reports no VRRP state here. The node notices the failover only because the host loses the VIP. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void the_alert_is_cleared_when_the_host_loses_the_VIP(boolean listsVip) {
@@ -212,7 +212,10 @@ class FailingProxiesTest {
         assertThat(at(2)).isEmpty();
     }
 
-    /** With 16,000 targets, the counters are read every 8 seconds. Only then does a success clear the alert. */
+    /**
+     * With 16,000 targets, the counters are read only every 8 seconds. So a successful connection does not clear the
+     * alert until the next read.
+     */
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {
         for (int target = 1; target <= 16_000; target++) {

@@ -113,7 +113,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_killed_keepalived_is_reported_and_its_stale_role_is_ignored() {
+    void after_keepalived_is_killed_the_node_warns_and_ignores_its_last_vrrp_role() {
         hasVrrpSocket = true;
         poll(PAIRED, Map.of("clients", MASTER), host(VIP));
         assertThat(vips.staleRoles()).isEmpty();

@@ -125,7 +125,7 @@ class RebalanceStopTest extends RebalanceFixture {
     }
 
     /**
-     * Also checks that the status shows the first rebalance, and that this rebalance ends when its caller disconnects.
+     * Also checks two things about the running rebalance: the status shows it, and it ends when its caller disconnects.
      */
     @Test
     void a_running_rebalance_blocks_a_second_rebalance() throws IOException {

@@ -86,7 +86,7 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void a_rebalance_resets_the_most_idle_connections_first_at_a_limited_rate() {
+    void a_rebalance_is_rate_limited_and_starts_with_the_connections_that_were_idle_longest() {
         // The rate is 10 resets per second. Even after a long pause, one step resets only 10 connections.
         open(90, 0, 0);
         RunningRebalance rebalance = rig.rebalancer.start("web", 10, 1000);

@@ -46,7 +46,7 @@ class ReloadForecastTest {
 
     @Test
     @Tag("kernel") // needs root, to write to /run/weir
-    void a_reload_is_forecast_only_for_the_running_nodes_file_or_a_file_meant_to_replace_it() throws IOException {
+    void the_forecast_covers_only_the_configuration_file_in_use_or_its_replacement() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
         Desired started = ConfigFile.parse(text, "");

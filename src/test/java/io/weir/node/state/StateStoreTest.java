@@ -178,7 +178,7 @@ class StateStoreTest {
     }
 
     @Test
-    void a_restart_leaves_the_data_path_unchanged_and_restores_every_targets_state() {
+    void a_restart_restores_the_state_of_all_targets_without_changing_the_data_path() {
         withEverything();
         Image before = dataplane.read();
 
@@ -238,7 +238,8 @@ class StateStoreTest {
     })
     void a_restart_keeps_drains_unless_the_new_process_is_a_different_weir_instance(
             String boot, String file, boolean isAdopted, boolean isKept) {
-        // The process is a different instance if all three hold: same boot, other config file, no pinned data path.
+        // A process counts as a different instance if it uses another configuration file and finds no pinned data path,
+        // although the host has not rebooted.
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));

@@ -90,9 +90,9 @@ final class Choice {
 
     /** The situations in which the model checks whether a flow's previous target may still be used. */
     enum How {
-        /** A new connection reuses a client port. It goes to the previous target if that target accepts connections. */
+        /** A SYN matches a flow that has not timed out. The target is kept if it still accepts new connections. */
         NEW,
-        /** A new connection reuses a client port. It goes to the previous target only if the hash selects it again. */
+        /** A SYN matches a flow that has timed out. The target is kept only if the hash selects it again. */
         AFRESH,
         /** A datagram arrives for an existing UDP flow. */
         DATAGRAMS

@@ -46,8 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a peer's report about a flow. Returns false and ignores the report if the flow is ambiguous. A flow is
-     * ambiguous if its target's replies would also match an existing replica.
+     * Applies a peer's report about a flow. The report is ignored if replies from the target would match both this flow
+     * and an existing replica. Returns false in that case.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {

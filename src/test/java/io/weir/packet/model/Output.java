@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * The reverse path check: whether a reply arrived on the interface that leads back to its source address. That
-     * interface may be stacked on a physical port, as a VLAN device is. In that case, any reply with a VLAN tag passes.
+     * The reverse path check. A reply passes if it arrived on the interface that leads back to its source address. If
+     * that route uses a stacked interface, such as a VLAN device, any reply with a VLAN tag passes too.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
@@ -81,9 +81,11 @@ final class Output {
     }
 
     /**
-     * Returns the reason code for a packet to a link-local address. The packet is dropped if it has a VLAN tag or IP
-     * options, or exceeds the MTU. For other addresses, the kernel's stack handles such packets. But for a link-local
-     * address, the stack would choose the wrong interface or find no route.
+     * Returns the reason code for a packet to a link-local address.
+     *
+     * <p>Normally, the data path leaves a packet to the kernel's stack if the packet has a VLAN tag, has IP options or
+     * exceeds the MTU. With a link-local address, the stack would choose the wrong interface or find no route. So the
+     * data path drops the packet instead.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {
@@ -101,9 +103,8 @@ final class Output {
     }
 
     /**
-     * Whether the TC egress program will translate the packet after the kernel's stack has routed it. This fails if the
-     * data path is not attached to the outgoing interface. It also fails if the stack puts the packet into a tunnel
-     * first.
+     * Whether the TC egress program will translate the packet after the kernel's stack has routed it. Returns false if
+     * the data path is not attached to the outgoing interface, or if the stack first puts the packet into a tunnel.
      */
     private static boolean isTranslatedLater(Way way) {
         return switch (way.obstacle()) {

@@ -56,9 +56,13 @@ final class Peers {
     /**
      * Stores a replica of a peer's flow, and returns whether it was stored.
      *
-     * <p>This node may have its own flow with the same key. If the two flows have different targets, the newer flow
-     * wins. Otherwise the replica wins only if the local flow has been idle for at least two seconds, and for at least
-     * as long as the peer's flow.
+     * <p>This node may have its own flow with the same key. Only one of the two flows is kept:
+     *
+     * <ul>
+     * <li>If they have different targets, the newer flow is kept.
+     * <li>If they have the same target, the local flow is normally kept. The replica replaces it only if the local flow
+     * has been idle for at least two seconds, and the peer's flow was active at least as recently.
+     * </ul>
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);

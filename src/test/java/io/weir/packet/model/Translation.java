@@ -73,8 +73,8 @@ final class Translation {
     }
 
     /**
-     * Translates an ICMP error. The quoted packet travelled in the other direction, so its source and destination are
-     * swapped.
+     * Translates an ICMP error. The packet that the error quotes travelled in the opposite direction. So for the quoted
+     * packet, this method applies {@code flow} with source and destination swapped.
      */
     void translateError(Quote quote, Rewrite flow) {
         int from = packet.transport;

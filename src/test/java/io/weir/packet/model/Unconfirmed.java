@@ -67,9 +67,8 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            // The target sent data instead of a SYN-ACK or RST, so the data belongs to another connection. The real
-            // data path draws the same conclusion from an empty ACK. The model omits that case, because no test sends
-            // such an ACK.
+            // The target sent data instead of a SYN-ACK or RST, so this packet belongs to another connection.
+            // The BPF code also treats an ACK without data this way. This model does not, because no test sends one.
             half.another = true;
             return null;
         }
@@ -279,10 +278,11 @@ final class Unconfirmed {
     }
 
     /**
-     * Marks a flow's handshake as complete, and returns whether that succeeded. It fails if the flow table is full, or
-     * if another flow already matches the target's replies.
+     * Marks a flow's handshake as complete, and returns whether that succeeded. Returns false if the flow table is
+     * full.
      *
-     * @throws Refusal if the packet is from the client, and another flow already matches the target's replies
+     * <p>It also fails if another flow already matches the target's replies. For a packet from the target, it then
+     * returns false. For a packet from the client, it throws {@link Refusal}.
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

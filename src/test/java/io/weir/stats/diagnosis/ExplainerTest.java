@@ -160,7 +160,7 @@ class ExplainerTest {
                 .contains(text);
     }
 
-    /** Per-datagram UDP flows get no failover note even in a BGP cluster, because they are not replicated. */
+    /** Per-datagram UDP flows are an exception: they are not replicated, so failover is never mentioned for them. */
     @Test
     void explain_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))

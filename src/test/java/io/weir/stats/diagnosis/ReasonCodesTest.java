@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** This package may not use {@link Reason}, so the compiler does not notice a misspelled or renamed reason code. */
+/**
+ * {@link Explainer} is not allowed to depend on {@link Reason}, so it has the reason codes as strings. The compiler
+ * cannot detect a misspelled or renamed code in those strings.
+ */
 class ReasonCodesTest {
 
     @Test
