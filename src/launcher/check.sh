@@ -110,14 +110,16 @@ nearest() {
 # Reads Maven's output. Prints warnings and errors at once, a progress line every PROGRESS_SECONDS, and at the end the logs of the
 # test classes that failed or never finished.
 show_progress() {
-    local line part='' status class classes=0 tests=0 failures=() due=$((SECONDS + PROGRESS_SECONDS))
+    local line status class classes=0 tests=0 failures=() due=$((SECONDS + PROGRESS_SECONDS))
     local -A running=()
     while true; do
-        status=0
-        IFS= read -r -t 1 line || status=$?
-        part+=$line # a timeout can split a line
-        if ((status <= 128)); then
-            line=${part//$'\e[0m'/} part=''
+        # Only poll for input. A read with a timeout can lose a character if it expires while a line arrives.
+        if ! read -r -t 0; then
+            sleep 0.5
+        else
+            status=0
+            IFS= read -r line || status=$?
+            line=${line//$'\e[0m'/}
             if [[ $line =~ ^\[INFO\]\ Running\ (.+)$ ]]; then
                 running[${BASH_REMATCH[1]}]=1
             elif [[ $line =~ ^\[([A-Z]+)\]\ Tests\ run:\ ([0-9]+),.*\ --\ in\ (.+)$ ]]; then

@@ -69,6 +69,23 @@ class LauncherTest {
         assertThat(ended.output()).isEqualTo("taken\n");
     }
 
+    @Test
+    void the_test_command_prints_the_output_of_failed_and_unfinished_classes_only(@TempDir Path tree) throws Exception {
+        String script = """
+                ROOT=$1 TARGET=$1/target
+                . src/launcher/check.sh
+                mkdir -p $TARGET/surefire-reports
+                for name in Passed Failed Unfinished; do echo "log of $name" >$TARGET/surefire-reports/$name-output.txt; done
+                {
+                    printf '[INFO] Running %s\\n' Passed Failed Unfinished
+                    printf '[%s] Tests run: 1, Skipped: 0 -- in %s\\n' INFO Passed ERROR Failed
+                } | show_progress
+                """;
+        Ended ended = run(List.of("bash", "-c", script, "bash", tree.toString()));
+        assertThat(ended.output().lines().filter(line -> !line.startsWith("----")))
+                .containsExactly("[ERROR] Tests run: 1, Skipped: 0 -- in Failed", "log of Failed", "log of Unfinished");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"LC_ALL=C", "LANG=C LC_CTYPE=POSIX", "-u LANG -u LC_ALL"})
     void java_runs_with_a_utf8_locale_if_the_locale_is_C_or_unset(String locale, @TempDir Path java) throws Exception {
