@@ -30,7 +30,7 @@ __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, __u32 
 	interface = context->ingress_ifindex;
 	if (unlikely(!ethernet || !is_for_this_host(ethernet, interface, settings)))
 		return exit_with(XDP_PASS);
-	/* Standby interfaces of a bond and packet tracing are both rare, so a single branch skips both checks. */
+	/* Special interfaces (such as bond members) and tracing are both rare, so one branch skips both checks. */
 	if (unlikely(settings->special_interfaces | settings->trace_until)) {
 		if (is_standby(interface, settings))
 			return exit_with(XDP_PASS);

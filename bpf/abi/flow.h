@@ -310,7 +310,7 @@ struct check {
 	__be32 target[4];
 	/*
 	 * An address of this host in the VIP's address family. If the VIP is IPv4 and the target IPv6, or vice versa,
-	 * the health check uses this address as its source. Otherwise the field is unused.
+	 * the target sees this address as the health check's source, instead of "source". Otherwise it is unused.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

@@ -44,7 +44,7 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
-	else /* an old confirmed flow: it is over, because a new connection uses the same client port */
+	else /* an old confirmed flow. It is over: its target has accepted a new connection from the same client port */
 		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
 }
 

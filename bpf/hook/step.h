@@ -37,7 +37,7 @@ enum step {
 	STEP_HAND_OVER, /* the packet is passed on to weir_hello, the SYN proxy for SNI routing */
 	STEP_RETRY, /* the target has refused the SYN of the flow in scratch->entry, so try another target */
 	STEP_ICMP, /* the packet is neither TCP nor UDP, and may be an ICMP error about a flow */
-	STEP_FRAGMENT, /* the packet must be fragmented, because it exceeds the MTU (see scratch->rewrite) */
+	STEP_FRAGMENT, /* the packet exceeds the MTU in scratch->rewrite, and fragmentation is allowed */
 	STEP_HOLD_FRAGMENT, /* the packet is an IP fragment that must wait for its datagram's first fragment */
 	STEP_HOLD_SEGMENT, /* the TCP segment must wait, so that the PROXY header reaches the target first */
 };

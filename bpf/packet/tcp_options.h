@@ -21,7 +21,7 @@ enum option_kind {
 
 /*
  * Reads the TCP option at offset "at", and returns the offset of the next option. If the option at "at" is of the given
- * kind, returns the negative of that offset instead. Returns 0 if the options end here or are malformed.
+ * kind, returns the next offset as a negative number. Returns 0 if the options end here or are malformed.
  *
  * This is a global BPF function, so the verifier checks it only once. An inlined function would be checked again for
  * each path through the earlier options.

@@ -122,8 +122,8 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
  * Returns a segment's offset in the client's byte stream, without needing connection state:
  *
  * 1. The segment acknowledges our SYN-ACK, so the cookie is the segment's acknowledgment number minus 1.
- * 2. Subtracting the keyed hash from the cookie gives the client's first sequence number.
- * 3. The offset is the distance from that number to the segment's sequence number.
+ * 2. Subtracting the keyed hash from the cookie's upper 24 bits gives the sequence number of the client's first byte.
+ * 3. The offset is the distance from that number to the segment's sequence number, modulo 2^24.
  *
  * A result of 0 means that this is the client's first segment and that its cookie is valid. An invalid cookie gives a
  * meaningless offset below 2^24, which is very unlikely to be 0.

@@ -83,7 +83,7 @@ public final class Changes {
     }
 
     /**
-     * Compares the proxies that have the same name. A detailed comparison needs a {@link ConfigTree} of each proxy. To
+     * Compares the old and the new proxies by name. A detailed comparison needs a {@link ConfigTree} of each proxy. To
      * save memory, these trees are built only for changed proxies, one proxy at a time.
      */
     private void compareProxies(Map<String, Proxy> before, Map<String, Proxy> after) {

@@ -17,12 +17,13 @@ import java.util.function.Predicate;
  * <li>The remaining nodes divide the flows by rendezvous hashing, and each node takes over its share. If another node
  *     then dies, the flows are divided again.
  * <li>Each node waits for {@link Replication#ABSENCE}, and then takes over all flows that are left. So no flow is lost,
- *     even if the nodes had different views of the cluster. This step repeats until no flow is left, at most 20 times.
+ *     even if the nodes had different views of the cluster. This step, including the wait, repeats until no flow is
+ *     left, at most 20 times.
  * </ol>
  *
- * <p>If the owner is dead, step 1 runs at once. But the owner may only have shut down cleanly, or have been missing
- * when this process started. Such an owner may still be forwarding, or may return. In that case, step 1 is delayed by
- * {@link Replication#ABSENCE}. If the owner returns, the remaining steps are cancelled.
+ * <p>If the owner is dead, step 1 runs at once. If the owner shut down cleanly, or was missing when this process
+ * started, step 1 is delayed by {@link Replication#ABSENCE}. Such an owner may still be forwarding, or may return.
+ * If the owner returns, the remaining steps are cancelled.
  */
 final class OrphanedFlows {
 

@@ -29,8 +29,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. Weak evidence of a failure is ignored: either only a peer reports the
-         * failure, or the target's first check is still pending. Weak evidence must not activate a backup, because with
+         * Whether the target is available. An unhealthy target still counts as available if only a peer reports the
+         * failure, or if its first check is pending. Such weak evidence must not activate a backup, because with
          * {@code :failback false} the traffic would never switch back.
          */
         private boolean canServe() {

@@ -280,7 +280,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void dsr_connections_survive_a_failover_to_a_peer_that_has_different_targets() throws Exception {
+    void dsr_connections_survive_a_planned_failover_to_a_peer_with_different_targets() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);

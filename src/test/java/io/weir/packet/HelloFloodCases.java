@@ -71,7 +71,7 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     @Test
-    void an_evicted_connection_is_reset_if_it_sends_only_the_rest_of_its_ClientHello() {
+    void an_evicted_connection_is_reset_if_it_sends_only_the_rest_of_its_client_hello() {
         // An eviction discards the part of the ClientHello that the data path has buffered. The connection survives
         // only if the client resends the whole ClientHello.
         times(1, random -> {

@@ -41,7 +41,7 @@ class ShadowRaceTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flow_counts_stay_correct_while_packets_race_with_replication(Family family) {
+    void flows_and_their_counts_stay_correct_while_packets_race_with_replication(Family family) {
         System.out.println("shadow race: seed " + seed);
         withDataPath(Row.ROOMY, path -> {
             path.install(Setup.usual());

@@ -129,7 +129,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_target_stays_unhealthy_after_the_node_that_broadcast_its_failure_dies() {
+    void a_target_that_an_operator_marked_unhealthy_stays_so_after_the_reporting_node_dies() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();

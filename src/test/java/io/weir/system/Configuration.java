@@ -44,7 +44,7 @@ import java.util.stream.Stream;
  *
  * @param lists the files that hold the access lists; empty until {@link Accidents} first creates them
  * @param hasNamedSource if true, each proxy has a source route that selects its clients by host name, and /etc/hosts
- *     lists that name
+ *     lists that name. If false, the name is missing from /etc/hosts
  */
 record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
 

@@ -36,7 +36,7 @@ public final class BpfElf {
 
     private record Symbol(String name, int type, int section, int value, int size) {}
 
-    /** An eight-byte BPF instruction. RFC 9669 defines the fields. */
+    /** An eight-byte BPF instruction, or one half of a 16-byte instruction. RFC 9669 defines the fields. */
     public record Instruction(int opcode, int destination, int source, int offset, int immediate) {}
 
     /**

@@ -57,8 +57,8 @@ final class CheckCommand extends PrintingCommand {
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
             // For a configuration without proxies, this output must contain "no proxy" (see ConfigurationSummary).
-            // The install script packaging/lifecycle.sh searches for that text. Starting Weir with no proxies would
-            // interrupt the traffic of an attached data path, so the script does not start Weir in that case.
+            // The install script packaging/lifecycle.sh searches for that text. If it finds the text while a data path
+            // is attached, it does not start Weir. Starting would remove the proxies that are serving traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

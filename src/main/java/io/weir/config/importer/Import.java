@@ -20,10 +20,7 @@ public final class Import {
 
     /** The ways in which Weir can behave differently from the original load balancer. */
     public enum Effect {
-        /**
-         * A backend on the balancer's own host used to see a local source address. With Weir, the backend sees the
-         * client's address.
-         */
+        /** The original load balancer answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
         /** A backend on the balancer's own host used to see a local source address. With Weir, it sees the client's. */
         CLIENT_ADDRESS,

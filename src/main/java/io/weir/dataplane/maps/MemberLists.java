@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /** A Maglev table is this many times as long as the space for its list of targets. */
+    /** For every 16 slots in a Maglev table, the table's list of targets has room for one entry. */
     private static final int SHARE = 16;
 
     /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */

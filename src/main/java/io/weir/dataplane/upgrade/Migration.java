@@ -33,7 +33,7 @@ import java.util.function.Predicate;
  * </ol>
  *
  * <p>The second pass does not copy established flows again, because that could revive a flow that ended after the
- * switch. So the new table may miss the changes that a busy flow made in the last second before the switch.
+ * switch. So the new table may miss the changes to an established flow between the first pass and the switch.
  *
  * <p>Flow expiry is paused during the copy. That is not possible if the old maps belong to another Weir version. Flows
  * can then expire in the old maps, and {@link #closeEnded} closes their copies.

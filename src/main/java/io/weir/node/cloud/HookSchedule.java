@@ -24,8 +24,8 @@ import java.util.Optional;
  * <p>A failure does not reset the pause to 1 s. Otherwise a failing API, or two competing masters, could exhaust the
  * API's rate limit.
  *
- * <p>Two kinds of {@code take} are always verified after only 1 s: the first attempt to take the addresses, and a
- * successful attempt that follows a failed one.
+ * <p>Two kinds of {@code take} are always verified after only 1 s: the first attempt since the start or since the
+ * last successful {@code status}, and a successful attempt that follows a failed one.
  */
 final class HookSchedule {
 

@@ -50,8 +50,8 @@ public final class VipWatch implements AutoCloseable {
     public interface Inference {
 
         /**
-         * Infers the role of each VRRP instance from the keepalived configuration that mentions this FIFO. Returns
-         * empty if no VRRP daemon is running.
+         * Infers the roles of the VRRP instances that report to this FIFO. An instance is missing from the map if its
+         * role is unknown. Returns empty if no VRRP daemon is running.
          */
         Optional<Map<String, Told>> roles(Path fifo);
     }

@@ -92,7 +92,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251, only with --mode full-nat", "127.0.0.1, cannot reach the backend"})
-    void only_a_single_node_can_be_its_own_backend_in_nat_mode(String own, String error) {
+    void in_nat_mode_only_a_node_without_a_peer_can_be_its_own_backend(String own, String error) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
@@ -127,7 +127,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_cancelled_join_or_dry_run_warns_that_the_join_token_is_used_up() {
+    void cancelled_and_dry_run_joins_warn_that_the_token_is_used_up() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 

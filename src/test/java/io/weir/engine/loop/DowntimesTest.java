@@ -61,7 +61,7 @@ class DowntimesTest {
     }
 
     @Test
-    void a_drain_does_not_count_as_downtime() {
+    void failures_count_as_downtime_but_a_drain_does_not() {
         // Downtime is the time during which the target is unhealthy, is forced down, or has an open circuit.
         command(new Event.StartDrain(Optional.empty(), SERVER, Optional.empty()), 1);
         command(new Event.ForceHealth("web", SERVER, Optional.of(false)), 20);
