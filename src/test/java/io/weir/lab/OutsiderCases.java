@@ -129,10 +129,7 @@ abstract class OutsiderCases {
     void a_neighbour_cannot_reach_other_ports_of_a_target_if_protect_targets_is_set() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
-        // Restart the node, because it warns about exposed targets only at startup. An earlier test may have started it
-        // with other targets.
-        node.process().stop();
-        node.start(config(weir, node.settings()));
+        // The node warns about exposed targets only at startup, so it has logged this line before the test began.
         node.process().await(line -> line.contains("reach every port of " + target));
         assertThat(ask(target, OTHER_PORT)).isEqualTo("past");
 

@@ -92,6 +92,7 @@ abstract class RemovedListenerCases {
         Await.until(
                 "the drain is complete",
                 () -> control.console().get("drains").at("/0/status").asText().equals("completed"));
+        control.console().delete("drains/" + control.site().serverV4(3));
     }
 
     private List<JsonNode> front() {

@@ -51,9 +51,17 @@ class RestartableNodeTest {
         }
     }
 
-    /** Runs last, because it changes the client's routes. */
     @Nested
     @Order(4)
+    class Downloads extends OutliveCases {
+        Downloads() {
+            super(node);
+        }
+    }
+
+    /** Runs last, because it changes the client's routes. The node must have started with server 1 as a target. */
+    @Nested
+    @Order(5)
     class Outsiders extends OutsiderCases {
         Outsiders() {
             super(node);
