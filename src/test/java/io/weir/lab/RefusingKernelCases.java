@@ -1,14 +1,15 @@
 package io.weir.lab;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.testing.BpfElf;
 import io.weir.testing.BuiltProgram;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +22,7 @@ abstract class RefusingKernelCases {
     private static final String KERNEL = System.getProperty("os.version");
     private static final String API = "curl -sS --noproxy '*' http://127.0.0.1:8081/api/v1/";
     private static final byte[] HELLO = Visit.hello("a.test", 0);
+    private static final Path JAR = builtJar();
 
     private final Site site;
     private final Weir weir;
@@ -44,7 +46,7 @@ abstract class RefusingKernelCases {
             earlier.stop();
 
             invalidate(lb.lab(), "weir_hello", "weir_hello");
-            Program node = startWithInvalidPrograms(lb, "run", "-c", file);
+            Program node = startWithInvalidPrograms("run", "-c", file);
             node.await(line -> line.contains(" ready: "));
             assertThat(node.await(line -> line.contains("outage program_refused")))
                     .contains("https", refusal("weir_hello"));
@@ -59,9 +61,9 @@ abstract class RefusingKernelCases {
             node.stop();
 
             invalidate(lb.lab(), "weir_tc", "weir_egress");
-            Program check = startWithInvalidPrograms(lb, "check", file);
-            Program doctor = startWithInvalidPrograms(lb, "doctor", file);
-            Program.End run = startWithInvalidPrograms(lb, "run", "-c", file).end();
+            Program check = startWithInvalidPrograms("check", file);
+            Program doctor = startWithInvalidPrograms("doctor", file);
+            Program.End run = startWithInvalidPrograms("run", "-c", file).end();
             assertThat(run.status()).isNotZero();
             assertThat(String.join("\n", run.errors())).contains(refusal("weir_egress"), "R9 !read_ok");
             assertThat(doctor.end().status()).isEqualTo(1);
@@ -79,25 +81,29 @@ abstract class RefusingKernelCases {
     }
 
     /**
-     * Writes a copy of a BPF object file, and makes the given program invalid in the copy. To invalidate programs in
-     * several object files, call this method once for each file.
+     * Makes a BPF program invalid in the lab's copy of weir.jar. The effects of several calls add up. The copy keeps
+     * the size and modification time of the original, so that Java still accepts Weir's class data sharing archive.
      */
     private static void invalidate(Lab lab, String object, String program) throws IOException {
-        Path objects = Files.createDirectories(lab.file("refused").resolve("bpf"));
-        Files.write(objects.resolve(object + ".bpf.o"), new BpfElf(ObjectFiles.read(object)).withRefused(program));
+        Path copy = lab.file("refused.jar");
+        byte[] jar = Files.readAllBytes(Files.exists(copy) ? copy : JAR);
+        byte[] valid = ObjectFiles.read(object);
+        int offset = new String(jar, ISO_8859_1).indexOf(new String(valid, ISO_8859_1));
+        assertThat(offset).as("the offset of %s in the uncompressed %s", object, JAR).isPositive();
+        ByteBuffer.wrap(jar).put(offset, new BpfElf(valid).withRefused(program));
+        Files.setLastModifiedTime(Files.write(copy, jar), Files.getLastModifiedTime(JAR));
     }
 
-    /**
-     * Starts Weir with the invalid BPF objects that {@link #invalidate} wrote. They go on the boot class path, where
-     * Java finds them before the real ones.
-     */
-    private static Program startWithInvalidPrograms(Host host, String... arguments) {
-        List<String> words = new ArrayList<>(BuiltProgram.words(arguments));
-        // Remove the option for Weir's class data sharing archive, because Java rejects that archive when the boot
-        // class path changes. Java then uses the JDK's default archive, which still speeds up the start.
-        words.removeIf(word -> word.startsWith("-XX:SharedArchiveFile="));
-        words.add(1, "-Xbootclasspath/a:" + host.lab().file("refused"));
-        return host.start(words.toArray(String[]::new));
+    /** Starts Weir in a private mount namespace, where the copy that {@link #invalidate} wrote replaces weir.jar. */
+    private Program startWithInvalidPrograms(String... arguments) {
+        String mount = "mount --bind '%s' '%s' && exec \"$@\"".formatted(site.lab().file("refused.jar"), JAR);
+        return weir.start(List.of("unshare", "--mount", "--propagation=private", "sh", "-c", mount, "sh"), arguments);
+    }
+
+    /** The first entry of the built program's class path. */
+    private static Path builtJar() {
+        List<String> words = BuiltProgram.words();
+        return Path.of(words.get(words.indexOf("-cp") + 1).split(":")[0]);
     }
 
     private static String configuration(Weir weir) {
