@@ -103,14 +103,17 @@ public final class Connections {
     private void run() {
         try {
             for (long last = System.nanoTime(); ; ) {
-                room.selector().select(key -> ((Talk) key.attachment()).ready(key, System.nanoTime()), Wheel.pause());
+                boolean isOpening = perSecond > 0 || !vacant.isEmpty();
+                long pause = isOpening ? Wheel.pause() : room.wheel().pauseUntilWork(Wire.BEAT_MILLIS);
+                room.selector().select(key -> ((Talk) key.attachment()).ready(key, System.nanoTime()), pause);
                 for (Runnable order = orders.poll(); order != null; order = orders.poll()) {
                     order.run();
                 }
                 long now = System.nanoTime();
                 room.wheel().turn(now);
                 open(last, now);
-                survey.paused(now - last);
+                // Ticks that were skipped for lack of work are not a stall.
+                survey.paused(now - last - TimeUnit.MILLISECONDS.toNanos(pause - Wheel.pause()));
                 last = now;
             }
         } catch (IOException failed) {
