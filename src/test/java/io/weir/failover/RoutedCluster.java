@@ -230,14 +230,10 @@ public final class RoutedCluster implements AutoCloseable {
                         .collect(Collectors.joining(" ")));
     }
 
-    /** Starts {@code weir trace} on a node, and waits until it shows packets. */
-    public BackgroundProcess trace(Place place) {
-        BackgroundProcess trace = BackgroundProcess.start(
-                rack.path(place.role()),
-                words(place, "trace", "-c", configuration(place).toString()));
-        others.add(trace);
-        trace.await(line -> line.contains("tracing"));
-        return trace;
+    /** Starts {@code weir trace} on a node, inside the test's own JVM. The caller must stop it. */
+    public Process trace(Place place) {
+        return DirectCommands.start(
+                rack.path(place.role()), "trace", "-c", configuration(place).toString());
     }
 
     /** Starts a Weir node. Also starts the BIRD routing daemon on the node's host, unless it is already running. */

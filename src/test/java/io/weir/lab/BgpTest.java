@@ -18,7 +18,6 @@ import io.weir.failover.Rack;
 import io.weir.failover.Rack.Place;
 import io.weir.failover.RoutedCluster;
 import io.weir.failover.RoutedCluster.Layout;
-import io.weir.testing.BackgroundProcess;
 import io.weir.testing.LabTest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -80,7 +79,8 @@ class BgpTest {
             cluster.powerOff(TWO);
             cluster.awaitRoutes(ONE);
             allLive(client, CONNECTIONS);
-            try (BackgroundProcess trace = cluster.trace(ONE)) {
+            try (Program trace = Program.of("weir trace", cluster.trace(ONE))) {
+                trace.await(line -> line.contains("tracing"));
                 assertTracesReplies(trace, "10.9.0.2", Rack.VIP);
                 assertTracesReplies(trace, "[2001:db8:9::2]", "[" + Rack.VIP6 + "]");
             }
@@ -100,7 +100,7 @@ class BgpTest {
      * Waits until the trace shows a server's reply to {@code source}. Asserts that Weir changed the reply's source
      * address to {@code vip}.
      */
-    private static void assertTracesReplies(BackgroundProcess trace, String source, String vip) {
+    private static void assertTracesReplies(Program trace, String source, String vip) {
         String to = " > " + source + ":";
         assertThat(trace.await(line -> line.contains(to)))
                 .containsSubsequence(" web", to, " => " + vip + ":" + Rack.PORT + " > ", " forwarded");
