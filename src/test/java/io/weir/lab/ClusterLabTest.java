@@ -160,13 +160,7 @@ class ClusterLabTest {
     @Order(1)
     void the_nodes_discover_each_other_and_synchronize() {
         for (int number : List.of(1, 2)) {
-            String peer = "/lb-" + (3 - number);
-            // A node that is still starting on a busy host may miss a ping, and is suspected until it has answered.
-            Await.until("lb-" + number + " sees its peer alive and in sync", () -> {
-                JsonNode seen = get(number, "cluster/nodes").at(peer);
-                return seen.path("in-sync").asBoolean()
-                        && seen.path("state").asText().equals("alive");
-            });
+            awaitPeer(number);
             assertThat(get(number, "cluster/status").path("cluster-size").asInt())
                     .isEqualTo(2);
             Await.until(
@@ -177,6 +171,15 @@ class ClusterLabTest {
         }
         assertThat(console(1).post("cluster/sync", "").path("message").asText())
                 .isEqualTo("facts and connections compared: in sync with lb-2");
+    }
+
+    private static void awaitPeer(int number) {
+        // A node that is still starting on a busy host may miss a ping, and is suspected until it has answered.
+        Await.until("lb-" + number + " sees its peer alive and in sync", () -> {
+            JsonNode seen = get(number, "cluster/nodes").at("/lb-" + (3 - number));
+            return seen.path("in-sync").asBoolean()
+                    && seen.path("state").asText().equals("alive");
+        });
     }
 
     @Test
@@ -296,7 +299,8 @@ class ClusterLabTest {
             assertThat(explained.path("target").asText()).isEqualTo(SERVER + ":8080");
 
             int promoted = get(2, "cluster/status").at("/sync/promoted").asInt();
-            die(1);
+            // To all other hosts, a host without a link is dead. Its process stays, so that a later test can reuse it.
+            node(1).run("ip link set eth0 down");
             take(node(2));
 
             assertThat(conversation.ask()).isEqualTo("web1");
@@ -317,6 +321,7 @@ class ClusterLabTest {
     @Order(6)
     @Tag("slow")
     void a_restarted_node_takes_over_the_connections_of_a_peer_that_died_in_the_meantime() throws Exception {
+        running.getFirst().kill();
         node(1).run("ip link set eth0 up");
         startAgain(1);
         try (Conversation talking = Conversation.tcp(client, VIP, 80);
@@ -345,11 +350,12 @@ class ClusterLabTest {
     @Order(7)
     void a_thousand_sni_connections_survive_a_process_crash_followed_by_a_host_failure() throws Exception {
         for (int number : List.of(1, 2)) {
+            node(number).run("ip link set eth0 up");
             if (!running.get(number - 1).isAlive()) {
-                node(number).run("ip link set eth0 up");
                 startAgain(number);
             }
         }
+        List.of(1, 2).forEach(ClusterLabTest::awaitPeer);
         lead(node(1));
         Tenant.start(server, "tenant", 7001);
         List<Visit> visits = Crowd.repeat(1000, () -> {
