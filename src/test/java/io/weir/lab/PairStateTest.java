@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
+import static io.weir.lab.OptionalTargetFile.reportsDifference;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,7 +10,6 @@ import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +53,7 @@ class PairStateTest {
     private static Program firstNode;
     private static Program secondNode;
     private static long readyAt;
+    private static String served = "";
 
     @BeforeAll
     static void start() {
@@ -77,6 +78,7 @@ class PairStateTest {
     @Order(1)
     void the_node_that_gains_the_vip_takes_over_idle_connections_from_a_running_peer() throws IOException {
         LimitedService service = LimitedService.start("idle", 31, "192.0.2.81");
+        makeDiscoveredTargetsDiffer(); // for the next test, because the nodes report a mismatch only after 10 s
         List<Conversation> idle = List.of(service.connect(), service.connect());
         service.awaitOpen(first, 2);
 
@@ -90,8 +92,30 @@ class PairStateTest {
         service.awaitOpen(second, 0);
     }
 
+    /**
+     * Gives both nodes a further proxy that gets its targets from one file. The file is deleted after the first node
+     * has read it. The first node keeps the targets that it read, while the second node finds none.
+     */
+    private static void makeDiscoveredTargetsDiffer() throws IOException {
+        OptionalTargetFile file = new OptionalTargetFile(lab, ABSENT);
+        file.write();
+        new Weir(first, "lb1").reconfigure(config(1, served + file.proxy()));
+        file.delete();
+        new Weir(second, "lb2").reconfigure(config(2, served + file.proxy()));
+    }
+
+    /** The previous test has made the targets differ. */
     @Test
     @Order(2)
+    void both_nodes_report_a_mismatch_while_their_discovered_targets_differ() {
+        Await.until("both nodes report the difference", () -> reportsDifference(first) && reportsDifference(second));
+
+        new OptionalTargetFile(lab, ABSENT).write();
+        Await.until("neither node reports it", () -> !reportsDifference(first) && !reportsDifference(second));
+    }
+
+    @Test
+    @Order(3)
     void closed_connections_are_not_counted_after_a_failover_despite_lost_close_events() throws IOException {
         LimitedService service = LimitedService.start("closing", 32, "192.0.2.82");
         Conversation kept = service.connect();
@@ -125,7 +149,7 @@ class PairStateTest {
     }
 
     @Test
-    @Order(3)
+    @Order(4)
     void connections_survive_a_failover_to_a_node_that_has_not_discovered_their_target() throws IOException {
         LimitedService service = LimitedService.discovered("added", 33, "192.0.2.83", 7001, false);
         List<Conversation> open = List.of(service.connect(), service.connect());
@@ -134,7 +158,7 @@ class PairStateTest {
     }
 
     @Test
-    @Order(4)
+    @Order(5)
     void connections_to_a_removed_target_survive_a_failover_to_a_rebooted_node() throws IOException {
         LimitedService service = LimitedService.discovered("removed", 34, "192.0.2.84", 7002, true);
         List<Conversation> open = List.of(service.connect(), service.connect());
@@ -149,34 +173,6 @@ class PairStateTest {
         readyAt = System.nanoTime();
 
         assertSurviveFailover(service, open);
-    }
-
-    /**
-     * Both nodes get their targets from the same file. The test deletes the file after the first node has read it. The
-     * first node keeps the targets that it read, while the second node finds none.
-     */
-    @Test
-    @Order(5)
-    void both_nodes_report_a_mismatch_while_their_discovered_targets_differ() throws IOException {
-        Path file = lab.write("differing.txt", ABSENT + "\n");
-        String proxy = """
-                {:name "differing" :mode :full-nat :listen {:interfaces ["eth0"] :port 8003}
-                 :default-target {:file "%s" :optional true :dns-refresh-seconds 5}}""".formatted(file);
-        new Weir(first, "lb1").reconfigure(config(1, proxy));
-        Files.delete(file);
-        new Weir(second, "lb2").reconfigure(config(2, proxy));
-        Await.until("both nodes report the difference", () -> reportsDifference(first) && reportsDifference(second));
-
-        lab.write("differing.txt", ABSENT + "\n");
-        Await.until("neither node reports it", () -> !reportsDifference(first) && !reportsDifference(second));
-    }
-
-    private static boolean reportsDifference(Host node) {
-        return new Console(node)
-                .get("status")
-                .path("outages")
-                .findValuesAsText("kind")
-                .contains("targets_differ");
     }
 
     /** Replaces a node's file of targets, and waits until this target is the proxy's only one. */
@@ -363,6 +359,7 @@ class PairStateTest {
 
     /** Replaces the proxies of both nodes. */
     private static void serve(String proxies) {
+        served = proxies;
         new Weir(first, "lb1").reconfigure(config(1, proxies));
         new Weir(second, "lb2").reconfigure(config(2, proxies));
         awaitSync();
