@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.Takeover.Step;
@@ -18,19 +19,31 @@ import io.weir.linux.bpf.MapIds;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Flow;
 import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
-/** Base class for takeover tests. Crashes and restarts a data path, and checks its flows and that nothing has leaked. */
+/**
+ * Base class for takeover tests. Crashes and restarts a data path, and checks its flows and that nothing has leaked.
+ * Loading the programs takes seconds, so a test continues with the data path of the previous test where it can.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class TakeoverFixture {
 
-    final TrafficLab lab = new TrafficLab("to");
+    TrafficLab lab;
+    ServerSocket server;
     final List<TrafficLab.Conversation> conversations = new ArrayList<>();
     private final Set<Integer> maps = new TreeSet<>();
     private final Set<Integer> programs = new TreeSet<>();
@@ -40,12 +53,36 @@ abstract class TakeoverFixture {
         private static final long serialVersionUID = 1;
     }
 
-    @AfterEach
+    @BeforeAll
+    void makeLab() throws Exception {
+        lab = new TrafficLab("to");
+        server = lab.listen(TrafficLab.TARGET);
+    }
+
+    @AfterAll
     void cleanUp() throws Exception {
+        closeConversations();
+        server.close();
+        lab.takeDown();
+    }
+
+    /** Attaches a new data path in place of the one that an earlier test has left. */
+    void start(XdpMode mode) throws Exception {
+        detach();
+        lab.inside("lb", () -> lab.open(mode, TrafficLab.VIP, TrafficLab.TARGET))
+                .close();
+    }
+
+    void detach() throws Exception {
+        closeConversations();
+        lab.inside("lb", () -> Detach.everythingUnder(lab.pins()));
+    }
+
+    void closeConversations() throws IOException {
         for (TrafficLab.Conversation conversation : conversations) {
             conversation.close();
         }
-        lab.takeDown();
+        conversations.clear();
     }
 
     private int expiryPausedUntil() {

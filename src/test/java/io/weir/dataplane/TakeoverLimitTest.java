@@ -18,9 +18,9 @@ import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
-import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Tests restarts in which the new process takes over the running data path with another connection limit. */
@@ -28,79 +28,68 @@ import org.junit.jupiter.api.Test;
 class TakeoverLimitTest extends TakeoverFixture {
 
     @Test
-    void a_restart_finishes_an_interrupted_map_migration_and_then_applies_a_new_connection_limit() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
-            killAfter(killedAfter, lab.settings().withMaxConnections(2000));
-            assertThat(new PinDirectory(lab.pins()).sets().isInterrupted()).isTrue();
-
-            Settings settings = lab.settings().withMaxConnections(3000);
-            restart(settings, killedAfter);
-
-            try (BpfMap flows = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
-                assertThat(Sizes.of(settings).of(MapShape.FLOWS))
-                        .contains(flows.info().maxEntries());
-            }
-        }
-    }
-
-    @Test
+    @Order(1)
     void a_new_connection_limit_is_refused_if_it_is_below_the_current_flow_count() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            for (int i = 0; i < 3; i++) {
-                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            }
-            Settings less = lab.settings().withMaxConnections(2);
-            assertThatThrownBy(() ->
-                            lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), Steps.UNWATCHED)))
-                    .isInstanceOf(DataplaneException.class)
-                    .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
-                            + " or wait until enough have ended");
-            exchange();
-            restart(lab.settings().withMaxConnections(3), List.of());
+        start(XdpMode.TC);
+        for (int i = 0; i < 3; i++) {
+            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+        }
+        Settings less = lab.settings().withMaxConnections(2);
+        assertThatThrownBy(() -> lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), Steps.UNWATCHED)))
+                .isInstanceOf(DataplaneException.class)
+                .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
+                        + " or wait until enough have ended");
+        exchange();
+        restart(lab.settings().withMaxConnections(3), List.of());
+    }
+
+    @Test
+    @Order(2)
+    void a_restart_finishes_an_interrupted_map_migration_and_then_applies_a_new_connection_limit() throws Exception {
+        List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
+        killAfter(killedAfter, lab.settings().withMaxConnections(2000));
+        assertThat(new PinDirectory(lab.pins()).sets().isInterrupted()).isTrue();
+
+        Settings settings = lab.settings().withMaxConnections(3000);
+        restart(settings, killedAfter);
+
+        try (BpfMap flows = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+            assertThat(Sizes.of(settings).of(MapShape.FLOWS))
+                    .contains(flows.info().maxEntries());
         }
     }
 
     @Test
-    void flows_deleted_by_an_operator_do_not_prevent_lowering_the_connection_limit() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            try (KernelDataplane dataplane =
-                    lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
-                for (int i = 0; i < 2; i++) {
-                    try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
-                        ended.exchange(1);
-                        dataplane.end(ConfirmedFlows.of(dataplane));
-                    }
-                }
-            }
-            try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()))) {
-                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-                assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
-            }
-            restart(lab.settings().withMaxConnections(2), List.of());
-        }
-    }
-
-    @Test
+    @Order(3)
     void the_old_connection_limit_still_applies_after_a_crash_during_a_restart() throws Exception {
         // The new process crashes before it has replaced the BPF programs.
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            Settings more = lab.settings().withMaxConnections(20_000);
-            List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE));
-            assertThat(killAfter(killedAfter, more)).isTrue();
-            assertThat(killedAfter).endsWith(Step.COPIED);
-            assertThat(limits()).isEqualTo(new Sizes(1000));
-            restart(more, killedAfter);
-            assertThat(limits()).isEqualTo(new Sizes(20_000));
+        Settings more = lab.settings().withMaxConnections(20_000);
+        List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE));
+        assertThat(killAfter(killedAfter, more)).isTrue();
+        assertThat(killedAfter).endsWith(Step.COPIED);
+        assertThat(limits()).isEqualTo(new Sizes(3000));
+        restart(more, killedAfter);
+        assertThat(limits()).isEqualTo(new Sizes(20_000));
+    }
+
+    @Test
+    @Order(4)
+    void flows_deleted_by_an_operator_do_not_prevent_lowering_the_connection_limit() throws Exception {
+        detach();
+        try (KernelDataplane dataplane =
+                lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
+            for (int i = 0; i < 2; i++) {
+                try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
+                    ended.exchange(1);
+                    dataplane.end(ConfirmedFlows.of(dataplane));
+                }
+            }
         }
+        try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()))) {
+            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+            assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
+        }
+        restart(lab.settings().withMaxConnections(2), List.of());
     }
 
     /** The limits in the settings map that is in use. */

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.host.PinDirectory;
@@ -20,12 +19,12 @@ import io.weir.stats.EventSource;
 import io.weir.stats.RawEvent;
 import io.weir.testing.LabTest;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,8 +39,8 @@ class TakeoverTest extends TakeoverFixture {
 
     /** The reasons for which a starting process must copy the flows to new BPF maps. */
     enum Change {
-        SIZE,
-        ABI
+        ABI,
+        SIZE
     }
 
     @ParameterizedTest(name = "another {0}, {1}")
@@ -59,56 +58,50 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     private void killAfterEachStep(Change change, XdpMode mode) throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(mode, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
+        start(mode);
+        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+        List<Step> killedAfter = new ArrayList<>();
+        for (boolean killed = true; killed; ) {
+            note();
+            Settings settings = prepare(change, killedAfter.size());
+            killed = killAfter(killedAfter, settings);
+            assertExpiryResumes();
+            exchange();
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            List<Step> killedAfter = new ArrayList<>();
-            for (boolean killed = true; killed; ) {
-                note();
-                Settings settings = prepare(change, killedAfter.size());
-                killed = killAfter(killedAfter, settings);
-                assertExpiryResumes();
-                exchange();
-                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-                exchange();
-                note();
-                restart(settings, killedAfter);
-            }
-            assertThat(killedAfter).startsWith(Step.MADE, Step.COPIED, Step.ANNOUNCED, Step.REPLACED);
-            assertThat(killedAfter).endsWith(Step.RETIRED, Step.ENFORCED, Step.TIDIED);
+            exchange();
+            note();
+            restart(settings, killedAfter);
         }
-        lab.inside("lb", () -> Detach.everythingUnder(lab.pins()));
+        assertThat(killedAfter).startsWith(Step.MADE, Step.COPIED, Step.ANNOUNCED, Step.REPLACED);
+        assertThat(killedAfter).endsWith(Step.RETIRED, Step.ENFORCED, Step.TIDIED);
+        detach();
         assertNoneIsLeft(Set.of(), Set.of());
     }
 
     @Test
+    @Order(1)
     void a_flow_opened_during_an_upgrade_is_counted_and_expires_normally() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            Settings settings = prepare(Change.ABI, 0);
-            try (KernelDataplane dataplane =
-                    lab.inside("lb", () -> TrafficLab.reopen(settings, step -> converseAfter(step, server)))) {
-                exchange();
-                assertThat(conversations).hasSize(3);
-                assertThat(dataplane.counters().active(1)).isEqualTo(3);
-                assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
-                long slices = dataplane.counters().expiry().slices();
-                TrafficLab.await(() -> dataplane.counters().expiry().slices() > slices);
-                for (TrafficLab.Conversation conversation : conversations) {
-                    conversation.hangUp();
-                }
-                TrafficLab.await(() -> dataplane.counters().expiry().flows() == 0);
-                assertThat(dataplane.counters().active(1)).isZero();
-                assertThat(ConfirmedFlows.of(dataplane)).isEmpty();
+        start(XdpMode.NATIVE);
+        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+        Settings settings = prepare(Change.ABI, 0);
+        try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(settings, this::converseAfter))) {
+            exchange();
+            assertThat(conversations).hasSize(3);
+            assertThat(dataplane.counters().active(1)).isEqualTo(3);
+            assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
+            long slices = dataplane.counters().expiry().slices();
+            TrafficLab.await(() -> dataplane.counters().expiry().slices() > slices);
+            for (TrafficLab.Conversation conversation : conversations) {
+                conversation.hangUp();
             }
+            TrafficLab.await(() -> dataplane.counters().expiry().flows() == 0);
+            assertThat(dataplane.counters().active(1)).isZero();
+            assertThat(ConfirmedFlows.of(dataplane)).isEmpty();
         }
     }
 
     /** Opens a connection at two points of the migration: before the programs switch to the new maps, and after. */
-    private void converseAfter(Step step, ServerSocket server) {
+    private void converseAfter(Step step) {
         if (step == Step.COPIED || step == Step.EXPIRY) {
             try {
                 conversations.add(lab.new Conversation(server, TrafficLab.VIP));
@@ -119,43 +112,42 @@ class TakeoverTest extends TakeoverFixture {
         }
     }
 
+    /** Each case continues with the data path of the previous test, in which all flows have expired. */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
+    @Order(2)
     void flows_that_end_during_a_migration_are_reported_once_and_leave_no_records(Change change) throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            for (int i = 0; i < 4; i++) {
-                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+        closeConversations();
+        for (int i = 0; i < 4; i++) {
+            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+        }
+        Settings settings = prepare(change, 0);
+        Path before = lab.pins().resolve(change == Change.ABI ? OTHER_ABI.toString() : AbiCheck.hash());
+        try (KernelDataplane dataplane =
+                lab.inside("lb", () -> TrafficLab.reopen(settings, step -> endAfter(step, before)))) {
+            assertThat(conversations).hasSize(6);
+            for (TrafficLab.Conversation conversation : conversations) {
+                conversation.hangUp();
             }
-            Settings settings = prepare(change, 0);
-            Path before = lab.pins().resolve(change == Change.ABI ? OTHER_ABI.toString() : AbiCheck.hash());
-            try (KernelDataplane dataplane =
-                    lab.inside("lb", () -> TrafficLab.reopen(settings, step -> endAfter(step, server, before)))) {
-                assertThat(conversations).hasSize(6);
-                for (TrafficLab.Conversation conversation : conversations) {
-                    conversation.hangUp();
-                }
-                TrafficLab.await(() -> records() == 0);
-                assertThat(dataplane.counters().expiry().flows()).isZero();
-                assertThat(dataplane.counters().active(1)).isZero();
-                assertThat(dataplane.counters().open(1, 1)).isZero();
-                List<RawEvent> events = new ArrayList<>();
-                try (EventSource source = dataplane.events()) {
-                    source.read(events::add, 100);
-                }
-                if (change == Change.ABI) {
-                    // endAfter() opened and closed this connection before the switch to the new maps. Its end event
-                    // went to the old version's maps, which this test does not read. So do not expect that event.
-                    conversations.remove(4);
-                }
-                assertThat(events)
-                        .filteredOn(event -> event.what() instanceof RawEvent.End)
-                        .extracting(event -> event.client().port())
-                        .containsExactlyInAnyOrderElementsOf(conversations.stream()
-                                .map(TrafficLab.Conversation::clientPort)
-                                .toList());
+            TrafficLab.await(() -> records() == 0);
+            assertThat(dataplane.counters().expiry().flows()).isZero();
+            assertThat(dataplane.counters().active(1)).isZero();
+            assertThat(dataplane.counters().open(1, 1)).isZero();
+            List<RawEvent> events = new ArrayList<>();
+            try (EventSource source = dataplane.events()) {
+                source.read(events::add, 100);
             }
+            if (change == Change.ABI) {
+                // endAfter() opened and closed this connection before the switch to the new maps. Its end event
+                // went to the old version's maps, which this test does not read. So do not expect that event.
+                conversations.remove(4);
+            }
+            assertThat(events)
+                    .filteredOn(event -> event.what() instanceof RawEvent.End)
+                    .extracting(event -> event.client().port())
+                    .containsExactlyInAnyOrderElementsOf(conversations.stream()
+                            .map(TrafficLab.Conversation::clientPort)
+                            .toList());
         }
     }
 
@@ -164,7 +156,7 @@ class TakeoverTest extends TakeoverFixture {
      * maps (COPIED), and afterwards (EXPIRY). Each time, it opens and closes a new connection, and closes one
      * connection from before the migration. Then it waits until both flows have timed out.
      */
-    private void endAfter(Step step, ServerSocket server, Path before) {
+    private void endAfter(Step step, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
             return;
         }
@@ -196,23 +188,20 @@ class TakeoverTest extends TakeoverFixture {
 
     @Test
     void flows_survive_an_upgrade_that_follows_an_interrupted_migration() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
-                    .close();
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
-            assertThat(killAfter(killedAfter, lab.settings().withMaxConnections(20_000)))
-                    .isTrue();
-            assertThat(killedAfter).endsWith(Step.ANNOUNCED);
-            for (Path set : PinDirectory.children(lab.pins())) {
-                if (MapSets.isSet(set)) {
-                    String other = PinDirectory.name(set).replace(AbiCheck.hash(), OTHER_ABI.toString());
-                    Files.move(set, set.resolveSibling(other));
-                }
+        start(XdpMode.TC);
+        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+        List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
+        assertThat(killAfter(killedAfter, lab.settings().withMaxConnections(20_000)))
+                .isTrue();
+        assertThat(killedAfter).endsWith(Step.ANNOUNCED);
+        for (Path set : PinDirectory.children(lab.pins())) {
+            if (MapSets.isSet(set)) {
+                String other = PinDirectory.name(set).replace(AbiCheck.hash(), OTHER_ABI.toString());
+                Files.move(set, set.resolveSibling(other));
             }
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            restart(lab.settings(), killedAfter);
         }
+        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+        restart(lab.settings(), killedAfter);
     }
 
     /**
