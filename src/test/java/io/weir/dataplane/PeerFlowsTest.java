@@ -127,10 +127,9 @@ class PeerFlowsTest {
                     .sorted()
                     .toList());
 
-            assertThat(found)
+            assertThat(found.stream().map(PeerFlowsTest::ageless).toList())
                     .hasSize(800)
-                    .usingRecursiveFieldByFieldElementComparatorIgnoringFields("flow.age", "flow.idle")
-                    .containsExactlyElementsOf(scanned);
+                    .isEqualTo(scanned.stream().map(PeerFlowsTest::ageless).toList());
         }
     }
 
@@ -309,6 +308,22 @@ class PeerFlowsTest {
                         Duration.ZERO,
                         Duration.ZERO))
                 .collect(Collectors.toSet());
+    }
+
+    private static TrackedFlow ageless(TrackedFlow tracked) {
+        Flow flow = tracked.flow();
+        Flow ageless = new Flow(
+                flow.client(),
+                flow.vip(),
+                flow.target(),
+                flow.protocol(),
+                flow.state(),
+                Duration.ZERO,
+                Duration.ZERO,
+                flow.totals(),
+                flow.splice(),
+                flow.sniRoute());
+        return new TrackedFlow(ageless, tracked.proxy(), tracked.target(), tracked.silent(), tracked.source());
     }
 
     /** Creates a flow, which is IPv6 if the number is odd. */
