@@ -54,14 +54,18 @@ final class Installation implements AutoCloseable {
         this.surroundings = surroundings;
         this.words = map(MapShape.SLOTS).map();
         this.members = map(MapShape.MEMBERS).map();
+        // These entries are the same for every setup, and neither the tests nor the BPF programs change them.
+        try (Arena arena = Arena.ofConfined()) {
+            localMacs(arena);
+            addresses(arena);
+            targetAddresses(arena);
+        }
     }
 
     void write(Setup setup) {
         try (Arena arena = Arena.ofConfined()) {
             settings(setup, arena);
             links(arena);
-            localMacs(arena);
-            addresses(arena);
             DataPathTables.deleteAll(map(MapShape.SERVER_MACS));
             targets(arena);
             groups(setup, arena);
@@ -177,12 +181,9 @@ final class Installation implements AutoCloseable {
 
     private void targets(Arena arena) {
         MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
-        MemorySegment key = TargetAbi.TargetKey.LAYOUT.allocate(arena);
-        MemorySegment host = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
         for (Role role : Role.values()) {
             for (Family family : Family.values()) {
                 if (role.isTarget()) {
-                    MemorySegment index = number(Setup.index(role, family), arena);
                     target.fill((byte) 0);
                     Addresses.put(TargetAbi.Target.ADDRESS, target, role.address(family));
                     TargetAbi.Target.PORT.set(target, role.port());
@@ -190,7 +191,18 @@ final class Installation implements AutoCloseable {
                     if (role.address(family).isLinkLocal()) {
                         TargetAbi.Target.INTERFACE.set(target, surroundings.index(role.side()));
                     }
-                    map(MapShape.TARGETS).update(index, target);
+                    map(MapShape.TARGETS).update(number(Setup.index(role, family), arena), target);
+                }
+            }
+        }
+    }
+
+    private void targetAddresses(Arena arena) {
+        MemorySegment key = TargetAbi.TargetKey.LAYOUT.allocate(arena);
+        MemorySegment host = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
+        for (Role role : Role.values()) {
+            for (Family family : Family.values()) {
+                if (role.isTarget()) {
                     host.fill((byte) 0);
                     Addresses.put(NodeAbi.OwnAddress.ADDRESS, host, role.address(family));
                     NodeAbi.OwnAddress.FAMILY.set(host, Addresses.number(family));
@@ -199,7 +211,7 @@ final class Installation implements AutoCloseable {
                     Addresses.put(TargetAbi.TargetKey.ADDRESS, key, role.address(family));
                     TargetAbi.TargetKey.PORT.set(key, role.port());
                     TargetAbi.TargetKey.FAMILY.set(key, Addresses.number(family));
-                    map(MapShape.TARGET_INDICES).update(key, index);
+                    map(MapShape.TARGET_INDICES).update(key, number(Setup.index(role, family), arena));
                 }
             }
         }
