@@ -3,7 +3,6 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,8 +72,7 @@ abstract class RateLimitCases {
 
         write(limit.formatted(0));
         Program.End refused = control.weir()
-                .start(List.of(), "reload", "--pin-path", control.weir().pins().toString())
-                .end();
+                .command("reload", "--pin-path", control.weir().pins().toString());
         assertThat(refused.status()).as(refused.toString()).isEqualTo(2);
         assertThat(refused.errors()).singleElement().asString().contains("settings.rate-limits.per-source.burst: ");
         requireLimited(begun);
