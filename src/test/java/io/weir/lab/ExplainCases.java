@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@code weir explain}, reusing the node that {@link DiagnosisTest} started. The {@code @Order} numbers form one
- * sequence with those of {@code DiagnosisTest} and {@link TraceCases}.
+ * Tests {@code weir explain}, with the configuration of {@link DiagnosisCases}. The {@code @Order} numbers form one
+ * sequence with those of {@code DiagnosisCases} and {@link TraceCases}.
  */
 abstract class ExplainCases extends TraceCases {
 

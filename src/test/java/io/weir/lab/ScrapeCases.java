@@ -9,9 +9,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
-/** Tests the Prometheus metrics of a node under traffic. */
+/** Tests the Prometheus metrics of a node under traffic. A test of the circuit breaker shares the node's restart. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ScrapeCases {
 
     private static final int CONNECTIONS = 300;
@@ -85,6 +91,7 @@ abstract class ScrapeCases {
     }
 
     @Test
+    @Order(1)
     void counters_match_the_client_traffic_both_under_load_and_after_a_restart() {
         AtomicInteger scrapes = new AtomicInteger();
         CompletableFuture<SortedMap<String, Integer>> traffic = CompletableFuture.supplyAsync(() -> connect(scrapes));
@@ -113,10 +120,29 @@ abstract class ScrapeCases {
         assertThat(after.value("lb_table_capacity", "table", "flows")).isEqualTo(200_000);
 
         shared.node().stop();
-        shared.run(control.config(control.targets(50, 50), "", METRICS));
+        shared.run(
+                control.config(control.targets(50, 50), CircuitCases.breaker(1000), METRICS + " :recovery-step-sec 0"));
         Exposition restarted = scrape();
         assertThat(opened(restarted, 1)).isEqualTo(opened(after, 1));
         assertThat(opened(restarted, 2)).isEqualTo(opened(after, 2));
         assertThat(restarted.sum("lb_bytes_total")).isGreaterThanOrEqualTo(after.sum("lb_bytes_total"));
+    }
+
+    /** Tests a circuit breaker that is enabled when the node starts. The previous test started the node with one. */
+    @Test
+    @Order(2)
+    void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() {
+        control.server(2).resets(true);
+        try {
+            control.askUntilWeightsAre(100, 0);
+        } finally {
+            control.server(2).resets(false);
+        }
+
+        control.askUntilWeightsAre(50, 50);
+
+        assertThat(control.console().get("circuits").path(1).path("state").asText())
+                .isEqualTo("closed");
+        assertThat(control.ask(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NOBODY);
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.weir.testing.BrowserTest;
 import io.weir.testing.LabTest;
 import org.junit.jupiter.api.AfterAll;
@@ -10,7 +8,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestClassOrder;
 
 /**
@@ -26,7 +23,7 @@ class SharedNodeTest {
 
     @BeforeAll
     static void start() {
-        shared = ControlSite.start(2, CircuitCases.breaker(1000), ":recovery-step-sec 0");
+        shared = ControlSite.start(2, "", "");
     }
 
     @AfterAll
@@ -36,23 +33,13 @@ class SharedNodeTest {
         }
     }
 
-    /**
-     * This test needs the node's initial configuration, so it is not nested. JUnit runs it before the nested classes.
-     */
-    @Test
-    void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() {
-        shared.server(2).resets(true);
-        try {
-            shared.askUntilWeightsAre(100, 0);
-        } finally {
-            shared.server(2).resets(false);
+    /** Runs first, because it checks the node's total counts of failed connections. */
+    @Nested
+    @Order(1)
+    class Diagnosis extends DiagnosisCases {
+        Diagnosis() {
+            super(shared);
         }
-
-        shared.askUntilWeightsAre(50, 50);
-
-        assertThat(shared.console().get("circuits").path(1).path("state").asText())
-                .isEqualTo("closed");
-        assertThat(shared.ask(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NOBODY);
     }
 
     @Nested

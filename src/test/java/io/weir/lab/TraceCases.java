@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests {@code weir trace}, reusing the node that {@link DiagnosisTest} started. These tests run last, because they
- * cause failed connections, which would change the counts that {@code DiagnosisTest} asserts.
+ * Tests {@code weir trace}, with the configuration of {@link DiagnosisCases}. These tests run last, because they
+ * cause failed connections, which would change the counts that {@code DiagnosisCases} asserts.
  */
 abstract class TraceCases {
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.cli.PinnedNode;
-import io.weir.testing.LabTest;
+import io.weir.model.Settings.XdpMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -23,15 +23,16 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Tests how a node diagnoses failed connections. The node has one proxy for each kind of failure. The tests of {@link
  * ExplainCases} and {@link TraceCases} use the same node.
  */
-@LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class DiagnosisTest extends ExplainCases {
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class DiagnosisCases extends ExplainCases {
 
     private static final String PROXIES = """
             {:name "web" :listen {:addresses ["192.0.2.80" "2001:db8::80"] :port 80} :deny ["192.0.2.11"]
@@ -60,37 +61,31 @@ class DiagnosisTest extends ExplainCases {
             {:name "mute-header" :listen {:address "192.0.2.80" :port 102} :default-target "10.80.1.2:101" :proxy-protocol :v2}
             """;
 
-    private static Site site;
-    private static Weir weir;
-    private static Console console;
-    private static Program node;
+    private final ControlSite shared;
+    private final Site site;
+    private final Weir weir;
+    private final Console console;
+    private final Lab.Checkpoint before;
 
-    DiagnosisTest() {
-        super(site, weir, console);
+    DiagnosisCases(ControlSite shared) {
+        super(shared.site(), shared.weir(), shared.console());
+        this.shared = shared;
+        this.site = shared.site();
+        this.weir = shared.weir();
+        this.console = shared.console();
+        this.before = site.lab().checkpoint();
     }
 
     @BeforeAll
-    static void start() {
-        site = Site.twoArm(2, Site.Frames.WHOLE);
-        weir = new Weir(site.balancer(), "weir");
-        console = new Console(site.balancer());
+    void configure() {
         site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24", "192.0.2.13/24");
         List.of(80, 83, 84).forEach(port -> Backend.start(site.serverHost(1), "web1", port));
         List.of(80, 82, 98).forEach(port -> Backend.start(site.serverHost(2), "web2", port));
-        run();
-    }
-
-    private static void run() {
-        node = weir.begin(configuration("native"));
-        node.await(line -> line.contains(" ready: "));
+        site.switchTo(XdpMode.NATIVE, () -> weir.reconfigure(configurationFor("native")));
     }
 
     @Override
     String configurationFor(String mode) {
-        return configuration(mode);
-    }
-
-    private static String configuration(String mode) {
         return """
                 {:proxies [%s]
                  :settings {:pin-path "%s" :xdp-mode :%s :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
@@ -100,8 +95,10 @@ class DiagnosisTest extends ExplainCases {
     }
 
     @AfterAll
-    static void stop() {
-        site.close();
+    void restoreSite() {
+        site.lab().keeps(shared.node());
+        site.lab().rollBack(before);
+        site.switchTo(XdpMode.AUTO, () -> shared.withNewService(1, "", ""));
     }
 
     @Test
@@ -151,7 +148,7 @@ class DiagnosisTest extends ExplainCases {
     @Test
     @Order(1)
     void connections_that_fail_or_end_while_the_node_is_down_are_logged_after_the_restart() throws IOException {
-        node.kill();
+        shared.node().kill();
         fail(Site.CLIENT_V4, 95);
         Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 97));
         datagrams.ask();
@@ -166,7 +163,7 @@ class DiagnosisTest extends ExplainCases {
                 .anyMatch(target -> target.path("target-id").asText().equals("10.80.2.2:82")
                         && target.path("opened").asInt() == 1
                         && target.at("/volume/active").asInt() == 0);
-        run();
+        shared.run(configurationFor("native"));
 
         assertThat(console.get("connections/failed?proxy=unseen").findValuesAsText("failure"))
                 .containsExactly("refused");
@@ -246,7 +243,7 @@ class DiagnosisTest extends ExplainCases {
         Await.until("neither is reported", () -> failingProxies().stream().noneMatch(name -> name.startsWith("mute")));
     }
 
-    private static List<String> failingProxies() {
+    private List<String> failingProxies() {
         return console.get("status")
                 .path("outages")
                 .valueStream()
@@ -273,7 +270,7 @@ class DiagnosisTest extends ExplainCases {
     }
 
     /** Sends one datagram from each of the given number of client ports. */
-    private static void flood(int ports) {
+    private void flood(int ports) {
         site.client().in(() -> {
             for (int port = 2000; port < 2000 + ports; port++) {
                 try (DatagramSocket socket = new DatagramSocket(port)) {
@@ -284,17 +281,17 @@ class DiagnosisTest extends ExplainCases {
         });
     }
 
-    private static void fail(String client, int port) {
+    private void fail(String client, int port) {
         assertThatThrownBy(() -> Conversation.tcp(site.client(), InetAddress.ofLiteral(client), Site.VIP_V4, port, 200))
                 .isInstanceOf(IOException.class);
     }
 
     /** Returns the failure counts, excluding the proxies "flooded" and "unseen", which other tests use. */
-    private static List<String> counts() {
+    private List<String> counts() {
         return console.failures("(?!flooded|unseen).*");
     }
 
-    private static Stream<String> log() {
+    private Stream<String> log() {
         return site.lab().read("access.log").lines();
     }
 }
