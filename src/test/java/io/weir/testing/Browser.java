@@ -23,6 +23,9 @@ public final class Browser implements AutoCloseable {
     private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** The value of Chromium's preference {@code session.restore_on_startup} that opens a list of URLs. */
+    private static final int OPEN_STARTUP_URLS = 4;
+
     /**
      * The Chromium features that are disabled to save CPU time. They preload parts of the browser's user interface, or
      * create a process or a frame for each page.
@@ -71,9 +74,12 @@ public final class Browser implements AutoCloseable {
                     "--force-device-scale-factor=1",
                     "--lang=en",
                     "--user-data-dir=" + profile);
+            // Start on an empty page. Chromium's "New Tab" page takes about two seconds of CPU time to load.
+            Map<String, Object> preferences = Map.of(
+                    "session.restore_on_startup", OPEN_STARTUP_URLS, "session.startup_urls", List.of("about:blank"));
             Map<String, Object> capabilities = Map.of(
                     "browserName", "chrome",
-                    "goog:chromeOptions", Map.of("args", arguments),
+                    "goog:chromeOptions", Map.of("args", arguments, "prefs", preferences),
                     "goog:loggingPrefs", Map.of("browser", "ALL"));
             JsonNode made = driver.call(
                     "POST", "/session", Optional.of(Map.of("capabilities", Map.of("alwaysMatch", capabilities))));
