@@ -41,7 +41,7 @@ public final class Host {
 
     static Host make(String namespace, String role, Lab lab) {
         Run.command("ip", "netns", "add", namespace);
-        Run.command("ip", "-n", namespace, "link", "set", "lo", "up");
+        ShortCommand.run(path(namespace), "", "ip", "link", "set", "lo", "up");
         try {
             Host host = new Host(namespace, role, lab, NetworkNamespace.run(path(namespace), Host::threadHere));
             // Disable duplicate address detection. While it runs, the link-local address cannot be used for neighbour
@@ -122,12 +122,17 @@ public final class Host {
 
     /** Runs a shell command in the namespace and returns its output. The command must succeed. */
     public String run(String line) {
-        return Run.command(words(List.of("sh", "-ec", line)).toArray(String[]::new));
+        return command("sh", "-ec", line);
+    }
+
+    /** Like {@link #run}, but without a shell. */
+    String command(String... words) {
+        return ShortCommand.run(path(namespace), "", words);
     }
 
     /** Runs commands of {@code ip}, such as "link set eth0 up", in one process. Each must succeed. */
     public String ip(String... commands) {
-        return Run.withInput(String.join("\n", commands) + "\n", "ip", "-n", namespace, "-batch", "-");
+        return ShortCommand.run(path(namespace), String.join("\n", commands) + "\n", "ip", "-batch", "-");
     }
 
     /** Changes kernel settings, such as {@code net.ipv4.ip_forward=1}, without starting a process. */
@@ -175,16 +180,7 @@ public final class Host {
     }
 
     void route(String destination, String gateway) {
-        Run.command(
-                "ip",
-                "-n",
-                namespace,
-                gateway.contains(":") ? "-6" : "-4",
-                "route",
-                "add",
-                destination,
-                "via",
-                gateway);
+        command("ip", gateway.contains(":") ? "-6" : "-4", "route", "add", destination, "via", gateway);
     }
 
     /** The number of established TCP sockets. */
@@ -245,7 +241,7 @@ public final class Host {
 
     void forgetPathMtus() {
         sysctl("net.ipv4.route.flush=-1");
-        Run.command("ip", "-n", namespace, "-6", "route", "flush", "cache");
+        command("ip", "-6", "route", "flush", "cache");
     }
 
     /** Runs {@code opening}. The sockets that it opens or later accepts never set the IPv4 Don't Fragment flag. */

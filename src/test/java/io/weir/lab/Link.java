@@ -1,12 +1,10 @@
 package io.weir.lab;
 
 import io.weir.testing.Clang;
-import io.weir.testing.Run;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 
 /** A veth pair between two hosts. */
 public record Link(Host host, String device, Host other, String otherDevice) {
@@ -73,6 +71,6 @@ public record Link(Host host, String device, Host other, String otherDevice) {
     }
 
     private static void ethtool(Host host, String arguments) {
-        Run.command(host.words(List.of(("ethtool -K " + arguments).split(" "))).toArray(String[]::new));
+        host.command(("ethtool -K " + arguments).split(" "));
     }
 }

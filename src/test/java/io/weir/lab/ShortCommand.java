@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.weir.linux.KernelException;
+import io.weir.linux.NativeFunction;
+import io.weir.linux.NetworkNamespace;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Runs a command in a network namespace and waits for it to exit.
+ *
+ * <p>The tests run thousands of such commands. With {@link ProcessBuilder}, each would first execute jspawnhelper and
+ * nsenter, which use more CPU time than most commands. This class calls posix_spawn(3) from a thread in the namespace.
+ */
+final class ShortCommand {
+
+    /** "ip link" may print this line, and still succeed, while another JVM adds or deletes a namespace. */
+    private static final String NAMESPACE_RACE = "Error: Peer netns reference is invalid.\n";
+
+    private static final int O_RDONLY = 0;
+    private static final int O_WRONLY_APPEND = 0x401;
+    private static final int MFD_CLOEXEC = 1;
+    private static final int EINTR = 4;
+
+    /** The size of posix_spawn_file_actions_t. */
+    private static final int ACTIONS_BYTES = 80;
+
+    private static final NativeFunction INIT = NativeFunction.libc("posix_spawn_file_actions_init", JAVA_INT, ADDRESS);
+    private static final NativeFunction ADD_OPEN = NativeFunction.libc(
+            "posix_spawn_file_actions_addopen", JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
+    private static final NativeFunction ADD_DUP2 =
+            NativeFunction.libc("posix_spawn_file_actions_adddup2", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
+    private static final NativeFunction ADD_CLOSE_FROM =
+            NativeFunction.libc("posix_spawn_file_actions_addclosefrom_np", JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction DESTROY =
+            NativeFunction.libc("posix_spawn_file_actions_destroy", JAVA_INT, ADDRESS);
+    private static final NativeFunction SPAWN =
+            NativeFunction.libc("posix_spawnp", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS);
+    private static final NativeFunction WAITPID = NativeFunction.libc("waitpid", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction MEMFD_CREATE = NativeFunction.libc("memfd_create", JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction CLOSE = NativeFunction.libc("close", JAVA_INT, JAVA_INT);
+
+    private static final List<String> ENVIRONMENT = System.getenv().entrySet().stream()
+            .map(variable -> variable.getKey() + "=" + variable.getValue())
+            .toList();
+
+    private ShortCommand() {}
+
+    /** Runs a command that must succeed, and returns what it wrote to stdout and stderr. */
+    static String run(Path namespace, String input, String... words) {
+        String command = (String.join(" ", words) + " " + input).strip() + " in " + namespace.getFileName();
+        Result result;
+        try {
+            result = NetworkNamespace.run(namespace, () -> runHere(input, List.of(words)));
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(interrupted);
+        } catch (Exception failed) {
+            throw new IllegalStateException("cannot run " + command, failed);
+        }
+        if (!result.succeeded()) {
+            throw new IllegalStateException(command + " failed: " + result.output());
+        }
+        return result.output().replace(NAMESPACE_RACE, "");
+    }
+
+    private record Result(boolean succeeded, String output) {}
+
+    private static Result runHere(String input, List<String> words) throws IOException {
+        try (Arena arena = Arena.ofConfined();
+                MemoryFile in = MemoryFile.create(arena);
+                MemoryFile out = MemoryFile.create(arena)) {
+            Files.writeString(in.path(), input);
+            int status = awaitExit(arena, spawn(arena, words, in.path(), out.path()));
+            return new Result(status == 0, new String(Files.readAllBytes(out.path()), UTF_8));
+        }
+    }
+
+    /** Starts the process and returns its PID. */
+    private static int spawn(Arena arena, List<String> words, Path in, Path out) {
+        MemorySegment actions = arena.allocate(ACTIONS_BYTES, ADDRESS.byteAlignment());
+        check(INIT, actions);
+        try {
+            check(ADD_OPEN, actions, 0, arena.allocateFrom(in.toString()), O_RDONLY, 0);
+            check(ADD_OPEN, actions, 1, arena.allocateFrom(out.toString()), O_WRONLY_APPEND, 0);
+            check(ADD_DUP2, actions, 1, 2);
+            // Java does not set close-on-exec, so the command would otherwise keep the test's sockets open.
+            check(ADD_CLOSE_FROM, actions, 3);
+            MemorySegment pid = arena.allocate(JAVA_INT);
+            MemorySegment program = arena.allocateFrom(words.getFirst());
+            check(SPAWN, pid, program, actions, MemorySegment.NULL, strings(arena, words), strings(arena, ENVIRONMENT));
+            return pid.get(JAVA_INT, 0);
+        } finally {
+            DESTROY.run(actions);
+        }
+    }
+
+    /** Returns the wait status, which is 0 only if the process exited with status 0. */
+    private static int awaitExit(Arena arena, int pid) {
+        MemorySegment status = arena.allocate(JAVA_INT);
+        long result;
+        do {
+            result = WAITPID.callErrno(pid, status, 0);
+        } while (result == -EINTR);
+        if (result < 0) {
+            throw new KernelException("waitpid", (int) -result);
+        }
+        return status.get(JAVA_INT, 0);
+    }
+
+    /** Calls a posix_spawn function. These functions return an error number instead of setting errno. */
+    private static void check(NativeFunction function, Object... arguments) {
+        int error = function.call(arguments);
+        if (error != 0) {
+            throw new KernelException(function.toString(), error);
+        }
+    }
+
+    /** Returns a NULL-terminated array of C strings. */
+    private static MemorySegment strings(Arena arena, List<String> strings) {
+        MemorySegment array = arena.allocate(ADDRESS, strings.size() + 1);
+        for (int i = 0; i < strings.size(); i++) {
+            array.setAtIndex(ADDRESS, i, arena.allocateFrom(strings.get(i)));
+        }
+        return array;
+    }
+
+    private record MemoryFile(int descriptor) implements AutoCloseable {
+
+        static MemoryFile create(Arena arena) {
+            return new MemoryFile(
+                    (int) MEMFD_CREATE.checkErrno("memfd_create", arena.allocateFrom("command"), MFD_CLOEXEC));
+        }
+
+        Path path() {
+            return Path.of("/proc/self/fd/" + descriptor);
+        }
+
+        @Override
+        public void close() {
+            CLOSE.run(descriptor);
+        }
+    }
+}
