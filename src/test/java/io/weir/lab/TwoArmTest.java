@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs several nested test classes on one shared node. The node has separate interfaces for clients and servers (a
- * "two-arm" setup). The first two classes need offloads enabled on the veth interfaces, and the later classes disable
+ * "two-arm" setup). The first three classes need offloads enabled on the veth interfaces, and the later classes disable
  * them. Each class uses its own client ports.
  */
 @LabTest
@@ -38,8 +38,18 @@ class TwoArmTest {
         site.close();
     }
 
+    /** Runs first, because it counts all retransmissions of the hosts. */
     @Nested
     @Order(1)
+    class PortReuse {
+        @Test
+        void no_syn_is_retransmitted_when_each_source_port_is_used_three_times() throws Exception {
+            PortChurn.run(site, weir, 3 * 16_384, "1024 49151");
+        }
+    }
+
+    @Nested
+    @Order(2)
     class Nat extends NatCases {
         Nat() {
             super(site, weir);
@@ -47,7 +57,7 @@ class TwoArmTest {
     }
 
     @Nested
-    @Order(2)
+    @Order(3)
     @ParameterizedClass(name = "{0}")
     @EnumSource(names = {"GENERIC", "TC"})
     class Shapes extends ShapeCases {
@@ -57,7 +67,7 @@ class TwoArmTest {
     }
 
     @Nested
-    @Order(3)
+    @Order(4)
     class ManualFirewall extends ManualFirewallCases {
         ManualFirewall() {
             super(site, weir);
@@ -66,7 +76,7 @@ class TwoArmTest {
 
     /** Runs last, because it fills the flow table. */
     @Nested
-    @Order(4)
+    @Order(5)
     class Flood {
         /** Covers the NAT and full NAT modes. */
         @Test
