@@ -3,6 +3,7 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -72,7 +73,8 @@ abstract class RateLimitCases {
 
         write(limit.formatted(0));
         Program.End refused = control.weir()
-                .command("reload", "--pin-path", control.weir().pins().toString());
+                .start(List.of(), "reload", "--pin-path", control.weir().pins().toString())
+                .end();
         assertThat(refused.status()).as(refused.toString()).isEqualTo(2);
         assertThat(refused.errors()).singleElement().asString().contains("settings.rate-limits.per-source.burst: ");
         requireLimited(begun);
