@@ -103,13 +103,13 @@ class RunningNodeTest {
         awaitLog(added);
         awaitLog("reload (the file has changed): 2 changes");
         assertThat(weir.ask("status")).anyMatch(line -> line.contains("10.80.1.2:9090"));
-        assertThat(runAsProcess("reload", "--pin-path", pins))
+        assertThat(end("reload", "--pin-path", pins))
                 .isEqualTo(new Program.End(0, List.of("nothing has changed"), List.of()));
 
         weir.write(config(":max-connections 5 :udp-timeout-sec 7"));
         awaitLog("settings.max-connections: cannot change while weir runs");
         BadStartTest.refused(
-                weir.command("reload", "--pin-path", pins),
+                end("reload", "--pin-path", pins),
                 2,
                 "weir.edn:7: settings.max-connections: cannot change while weir runs");
     }
@@ -118,7 +118,7 @@ class RunningNodeTest {
     void commands_warn_about_a_damaged_config_file_and_still_reach_the_running_node() {
         weir.write("{:proxies [");
 
-        Program.End drain = weir.command("drain", "10.80.2.2:81", "-c", file);
+        Program.End drain = end("drain", "10.80.2.2:81", "-c", file);
         assertThat(drain.status()).as("%s", drain).isZero();
         assertThat(drain.errors()).singleElement().asString().startsWith("weir: warning: " + file + ":1: ");
 
@@ -154,11 +154,11 @@ class RunningNodeTest {
             Await.until("the node listens to keepalived", () -> Files.exists(fifo));
             Files.writeString(fifo, "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
             awaitLog("VRRP instance clients");
-            assertRefusedForTheVips(weir.command("detach", "--pin-path", pins));
+            assertThatDetachIsRefusedForTheVips();
 
             detach.stop(node, site.client(), "tc");
 
-            assertRefusedForTheVips(runAsProcess("detach", "--pin-path", pins));
+            assertThatDetachIsRefusedForTheVips();
             try (Conversation served = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
                 served.ask();
             }
@@ -190,11 +190,12 @@ class RunningNodeTest {
             // "weir detach" may leave it behind.
             detach.assertDetachLeavesNothing(RuntimeFile.ROLES);
 
-            BadStartTest.refused(weir.command("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);
-            BadStartTest.refused(weir.command("reload", "--pin-path", pins), 3, "no weir runs on " + pins);
+            BadStartTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);
+            BadStartTest.refused(end("reload", "--pin-path", pins), 3, "no weir runs on " + pins);
         }
 
-        private void assertRefusedForTheVips(Program.End refused) {
+        private void assertThatDetachIsRefusedForTheVips() {
+            Program.End refused = end("detach", "--pin-path", pins);
             assertThat(refused.status()).isEqualTo(1);
             assertThat(refused.errors())
                     .singleElement()
@@ -209,8 +210,7 @@ class RunningNodeTest {
         node.await(line -> line.contains(text));
     }
 
-    /** Runs a command in its own process, so that its stderr also contains any log messages. */
-    private static Program.End runAsProcess(String... arguments) {
+    private static Program.End end(String... arguments) {
         return weir.start(List.of(), arguments).end();
     }
 
