@@ -16,7 +16,7 @@
 runtime_class_path() {
     local jars
     mapfile -t jars < <(libraries)
-    (IFS=:; echo "$TARGET/weir.jar:${jars[*]/#*\//$TARGET/lib/}")
+    (IFS=:; echo "$TARGET/weir.jar:$TARGET/lib/upgraded-picocli.jar:${jars[*]/#*\//$TARGET/lib/}")
 }
 
 # Prints the paths of the libraries in the Maven repository, one per line.
@@ -28,6 +28,9 @@ copy_libraries() {
     rm -rf "${TARGET:?}/lib"
     mkdir "$TARGET/lib"
     cp --preserve=timestamps "${jars[@]}" "$TARGET/lib/"
+    # picocli is compiled for Java 5, which slows every start (see UpgradeClassFiles.java). Packages contain only the original jar.
+    "$JAVA_HOME/bin/java" "$ROOT/src/launcher/UpgradeClassFiles.java" "$TARGET"/lib/picocli-*.jar "$TARGET/lib/upgraded-picocli.jar" ||
+        die "cannot convert the classes of picocli; see the errors above"
 }
 
 test_class_path() { echo "$TARGET/test-classes:$TARGET/classes:$(<"$TARGET/classpath.test")"; }
