@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -22,6 +23,7 @@ public final class BackgroundProcess implements AutoCloseable {
 
     private final Process process;
     private final List<String> said = new CopyOnWriteArrayList<>();
+    private final Semaphore newLines = new Semaphore(0);
     private final Thread reader;
 
     private BackgroundProcess(Process process) {
@@ -111,7 +113,7 @@ public final class BackgroundProcess implements AutoCloseable {
             if (!process.isAlive() && !reader.isAlive() || System.nanoTime() > deadline) {
                 throw new IllegalStateException("it did not say what was awaited, but: " + said);
             }
-            pause();
+            awaitNewLine();
         }
     }
 
@@ -128,9 +130,12 @@ public final class BackgroundProcess implements AutoCloseable {
         }
     }
 
-    private static void pause() {
+    /** Also returns after a short time without output, so that the caller notices if the process has exited. */
+    private void awaitNewLine() {
         try {
-            Thread.sleep(1);
+            if (newLines.tryAcquire(100, TimeUnit.MILLISECONDS)) {
+                newLines.drainPermits();
+            }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);
@@ -140,7 +145,10 @@ public final class BackgroundProcess implements AutoCloseable {
     private void read() {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
-            lines.lines().forEach(said::add);
+            lines.lines().forEach(line -> {
+ said.add(line);
+ newLines.release();
+});
         } catch (IOException | UncheckedIOException closed) {
             // the process has ended, so there is no more output
         }
