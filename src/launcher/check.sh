@@ -24,7 +24,9 @@ run_tests() {
         esac
         shift
     done
-    ((quick == 0)) || arguments+=(-Dweir.quick=true -Dweir.tier=1)
+    ((quick == 0)) || arguments+=(-Dweir.quick=true)
+    # The C2 compiler pays off only in long simulations. Quick runs and CI use fewer random cases, so their simulations are short.
+    [[ $quick == 0 && ${CI:-} != true ]] || arguments+=(-Dweir.tier=1)
     require_tests "${names[@]}"
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${servers[@]}"
     find_java
