@@ -38,9 +38,6 @@ final class FloodedSite {
      */
     private static final int MAX_PENDING_REQUESTS = 16;
 
-    /** The pause between two requests on a busy connection. It leaves the CPU time to the flood. */
-    private static final Duration REQUEST_INTERVAL = Duration.ofMillis(100);
-
     /** The pause between new connections. It keeps the client from running out of ports. */
     private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(200);
 
@@ -163,7 +160,6 @@ final class FloodedSite {
                 turns.release();
             }
             questions.incrementAndGet();
-            LockSupport.parkNanos(REQUEST_INTERVAL.toNanos());
         }
         return null;
     }
