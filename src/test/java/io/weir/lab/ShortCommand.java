@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.weir.linux.KernelException;
 import io.weir.linux.NativeFunction;
 import io.weir.linux.NetworkNamespace;
+import io.weir.testing.Run;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -22,9 +23,6 @@ import java.util.List;
  * nsenter, which use more CPU time than most commands. This class calls posix_spawn(3) from a thread in the namespace.
  */
 final class ShortCommand {
-
-    /** "ip link" may print this line, and still succeed, while another JVM adds or deletes a namespace. */
-    private static final String NAMESPACE_RACE = "Error: Peer netns reference is invalid.\n";
 
     private static final int O_RDONLY = 0;
     private static final int O_WRONLY_APPEND = 0x401;
@@ -70,7 +68,7 @@ final class ShortCommand {
         if (!result.succeeded()) {
             throw new IllegalStateException(command + " failed: " + result.output());
         }
-        return result.output().replace(NAMESPACE_RACE, "");
+        return result.output().replace(Run.NAMESPACE_RACE, "");
     }
 
     private record Result(boolean succeeded, String output) {}

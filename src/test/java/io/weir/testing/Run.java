@@ -13,7 +13,7 @@ public final class Run {
      * "ip link" may print this line, and still succeed, while a test in another JVM adds or deletes a namespace. This
      * happens because ip opens every file in /run/netns to find the name of a veth peer's namespace.
      */
-    private static final String NAMESPACE_RACE = "Error: Peer netns reference is invalid.\n";
+    public static final String NAMESPACE_RACE = "Error: Peer netns reference is invalid.\n";
 
     private Run() {}
 
