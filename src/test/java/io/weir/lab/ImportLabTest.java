@@ -59,8 +59,7 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("files")
-    void weir_selects_the_same_servers_as_the_program_whose_configuration_it_imported(String name)
-            throws Exception {
+    void weir_selects_the_same_servers_as_the_program_whose_configuration_it_imported(String name) throws Exception {
         // The servers are compared twice: before and after one server dies.
         Path file = FILES.resolve(name);
         answers(file, office -> original(office, file));

@@ -89,14 +89,17 @@ abstract class RefusingKernelCases {
         byte[] jar = Files.readAllBytes(Files.exists(copy) ? copy : JAR);
         byte[] valid = ObjectFiles.read(object);
         int offset = new String(jar, ISO_8859_1).indexOf(new String(valid, ISO_8859_1));
-        assertThat(offset).as("the offset of %s in the uncompressed %s", object, JAR).isPositive();
+        assertThat(offset)
+                .as("the offset of %s in the uncompressed %s", object, JAR)
+                .isPositive();
         ByteBuffer.wrap(jar).put(offset, new BpfElf(valid).withRefused(program));
         Files.setLastModifiedTime(Files.write(copy, jar), Files.getLastModifiedTime(JAR));
     }
 
     /** Starts Weir in a private mount namespace, where the copy that {@link #invalidate} wrote replaces weir.jar. */
     private Program startWithInvalidPrograms(String... arguments) {
-        String mount = "mount --bind '%s' '%s' && exec \"$@\"".formatted(site.lab().file("refused.jar"), JAR);
+        String mount =
+                "mount --bind '%s' '%s' && exec \"$@\"".formatted(site.lab().file("refused.jar"), JAR);
         return weir.start(List.of("unshare", "--mount", "--propagation=private", "sh", "-c", mount, "sh"), arguments);
     }
 

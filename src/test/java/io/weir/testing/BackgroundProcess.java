@@ -146,9 +146,9 @@ public final class BackgroundProcess implements AutoCloseable {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
             lines.lines().forEach(line -> {
- said.add(line);
- newLines.release();
-});
+                said.add(line);
+                newLines.release();
+            });
         } catch (IOException | UncheckedIOException closed) {
             // the process has ended, so there is no more output
         }
