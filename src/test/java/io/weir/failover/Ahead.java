@@ -24,7 +24,7 @@ final class Ahead {
     static List<String> java(Class<?> program, String... arguments) {
         List<String> words =
                 new ArrayList<>(List.of("setsid", "nice", "-n", "-10", "sh", "-c", AHEAD_OF_OTHER_SESSIONS, "sh"));
-        // A test ends before the optimizing compiler has paid for itself. Benchmarks keep it.
+        // Tests are too short to benefit from the C2 compiler, so only benchmarks use C2.
         String compilers = "-XX:TieredStopAtLevel=" + (Boolean.getBoolean("weir.quickStart") ? 1 : 4);
         words.addAll(program(compilers, "256m", program));
         words.addAll(List.of(arguments));

@@ -103,17 +103,14 @@ public final class Connections {
     private void run() {
         try {
             for (long last = System.nanoTime(); ; ) {
-                boolean isOpening = perSecond > 0 || !vacant.isEmpty();
-                long pause = isOpening ? Wheel.pause() : room.wheel().pauseUntilWork(Wire.BEAT_MILLIS);
-                room.selector().select(key -> ((Talk) key.attachment()).ready(key, System.nanoTime()), pause);
+                room.selector().select(key -> ((Talk) key.attachment()).ready(key, System.nanoTime()), Wheel.pause());
                 for (Runnable order = orders.poll(); order != null; order = orders.poll()) {
                     order.run();
                 }
                 long now = System.nanoTime();
                 room.wheel().turn(now);
                 open(last, now);
-                // Ticks that were skipped for lack of work are not a stall.
-                survey.paused(now - last - TimeUnit.MILLISECONDS.toNanos(pause - Wheel.pause()));
+                survey.paused(now - last);
                 last = now;
             }
         } catch (IOException failed) {
