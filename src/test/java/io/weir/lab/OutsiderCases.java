@@ -14,9 +14,13 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Tests that outsiders cannot control or read a node: other local users, hosts on the same link, and web pages. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class OutsiderCases {
 
     private static final String SOMEBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups ";
@@ -126,10 +130,14 @@ abstract class OutsiderCases {
     }
 
     @Test
+    @Order(1)
     void a_neighbour_cannot_reach_other_ports_of_a_target_if_protect_targets_is_set() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
-        // The node warns about exposed targets only at startup, so it has logged this line before the test began.
+        // Restart the node, because it warns about exposed targets only at startup. This test runs first, so that the
+        // other tests also check a node that has started with this configuration.
+        node.process().stop();
+        node.start(config(weir, node.settings()));
         node.process().await(line -> line.contains("reach every port of " + target));
         assertThat(ask(target, OTHER_PORT)).isEqualTo("past");
 

@@ -59,7 +59,7 @@ class RestartableNodeTest {
         }
     }
 
-    /** Runs last, because it changes the client's routes. The node must have started with server 1 as a target. */
+    /** Runs last, because it changes the client's routes. */
     @Nested
     @Order(5)
     class Outsiders extends OutsiderCases {
