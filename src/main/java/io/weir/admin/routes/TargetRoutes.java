@@ -9,7 +9,7 @@ import io.weir.admin.views.TargetViews.HealthView;
 import io.weir.api.Circuits;
 import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
-import io.weir.config.keys.SettingsKeys;
+import io.weir.config.schema.SettingLimits;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.ControlPlane;
@@ -172,7 +172,7 @@ record TargetRoutes(ManagedNode node) {
     }
 
     static Optional<Duration> drainTimeout(Fields fields) {
-        return fields.whole("timeout-ms", SettingsKeys.MIN_DRAIN_TIMEOUT_MS, ControlPlane.Drains.MAX_TIMEOUT_MS)
+        return fields.whole("timeout-ms", SettingLimits.MIN_DRAIN_TIMEOUT_MS, ControlPlane.Drains.MAX_TIMEOUT_MS)
                 .map(Duration::ofMillis);
     }
 

@@ -21,9 +21,6 @@ import java.util.Optional;
 
 public final class SettingsKeys {
 
-    /** The shortest timeout of a drain, in the configuration and in a request to the admin API. */
-    public static final long MIN_DRAIN_TIMEOUT_MS = 1_000;
-
     private static final String PROGRAM_HINT =
             "write the absolute path of a program and its arguments, such as [\"/usr/local/bin/check\" \"-q\"]";
 
@@ -164,7 +161,7 @@ public final class SettingsKeys {
     private static Drains drains(Keys<Drains> keys) {
         return new Drains(
                 keys.key("default-drain-timeout-ms", "how long a drain waits for a target's connections to end")
-                        .optional(Kind.millis(MIN_DRAIN_TIMEOUT_MS, Drains.MAX_TIMEOUT_MS), Drains::timeout),
+                        .optional(Kind.millis(SettingLimits.MIN_DRAIN_TIMEOUT_MS, Drains.MAX_TIMEOUT_MS), Drains::timeout),
                 keys.key("drain-check-interval-ms", "how often a drain counts the remaining connections")
                         .optional(Kind.millis(100, 60_000), Drains::checkInterval));
     }

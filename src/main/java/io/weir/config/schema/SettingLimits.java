@@ -19,5 +19,8 @@ public final class SettingLimits {
     /** The longest step of a slow start. */
     public static final long MAX_RECOVERY_STEP_SECONDS = 3_600;
 
+    /** The shortest timeout of a drain, in the configuration and in a request to the admin API. */
+    public static final long MIN_DRAIN_TIMEOUT_MS = 1_000;
+
     private SettingLimits() {}
 }

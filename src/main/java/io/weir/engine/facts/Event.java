@@ -272,7 +272,7 @@ public sealed interface Event {
         public ReplicasStored after(Fact earlier) {
             return new ReplicasStored(Stream.concat(((ReplicasStored) earlier).targets.stream(), targets.stream())
                     .distinct()
-                    .limit(State.MAX_TARGETS)
+                    .limit(State.TARGET_CAPACITY)
                     .collect(Collectors.toSet()));
         }
     }

@@ -47,7 +47,7 @@ public record State(
      * The limit on a node's targets, including those of replicated flows. It is the capacity of the BPF target map
      * ({@code WEIR_TARGETS} in bpf/abi/flow_maps.h).
      */
-    public static final int MAX_TARGETS = 16_384;
+    public static final int TARGET_CAPACITY = 16_384;
 
     public static final State UNKNOWN = new State(
             Optional.empty(),

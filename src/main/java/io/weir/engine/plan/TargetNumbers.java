@@ -72,17 +72,17 @@ final class TargetNumbers {
      * which keeps its index until its flows have ended. To get that effect, the index is claimed and released at once.
      */
     void retain(Endpoint endpoint) {
-        if (isKnown(endpoint) || nextFree() < State.MAX_TARGETS - RESERVED) {
+        if (isKnown(endpoint) || nextFree() < State.TARGET_CAPACITY - RESERVED) {
             release(new int[] {claim(endpoint, PortBits.TARGET_TCP)});
         }
     }
 
     private int free(Endpoint endpoint) {
         int index = nextFree();
-        if (index >= State.MAX_TARGETS) {
+        if (index >= State.TARGET_CAPACITY) {
             throw new RefusedException(
                     Reason.NO_ROOM,
-                    "no room for target " + endpoint + ": " + (State.MAX_TARGETS - 1)
+                    "no room for target " + endpoint + ": " + (State.TARGET_CAPACITY - 1)
                             + " are in use, including removed targets that still have connections");
         }
         taken.set(index);
