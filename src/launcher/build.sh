@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # Compiles the BPF data path and then builds the Java program with Maven, if a source file has changed. Sourced by weir.
 #
-#   target/weir.jar               the program. Its libraries are in target/lib/, and target/classpath.runtime gives their order
+#   target/weir.jar               the program. Its libraries are in target/lib/, and runtime_class_path gives their order
 #   target/java.options           the JVM options, one per line
 #   target/weir.jsa               the class archive for a fast start of a node, see archive.sh
 #   target/commands.jsa           the class archive for all other commands

@@ -94,7 +94,7 @@ class PeerFlowsTest {
                 assertThat(walk.next(found::add)).isFalse();
             }
             assertThat(found).hasSize(FLOWS);
-            assertThat(ageless(found)).isEqualTo(ageless(sent));
+            assertThat(withoutAgeAndIdleTime(found)).isEqualTo(withoutAgeAndIdleTime(sent));
             assertThat(found).allSatisfy(flow -> {
                 assertThat(flow.age()).isGreaterThanOrEqualTo(Duration.ofMinutes(2));
                 assertThat(flow.idle()).isLessThan(Duration.ofMinutes(1));
@@ -102,8 +102,8 @@ class PeerFlowsTest {
             assertThat(dataplane.flowsOn(1)).isEqualTo(FLOWS / 2);
             assertThat(sent)
                     .allSatisfy(
-                            flow -> assertThat(ageless(own.find(flow).stream().toList()))
-                                    .isEqualTo(ageless(List.of(flow))));
+                            flow -> assertThat(withoutAgeAndIdleTime(own.find(flow).stream().toList()))
+                                    .isEqualTo(withoutAgeAndIdleTime(List.of(flow))));
             assertThat(own.find(flow(FLOWS))).isEmpty();
         }
     }
@@ -127,9 +127,9 @@ class PeerFlowsTest {
                     .sorted()
                     .toList());
 
-            assertThat(found.stream().map(PeerFlowsTest::ageless).toList())
+            assertThat(found.stream().map(PeerFlowsTest::withoutAgeAndIdleTime).toList())
                     .hasSize(800)
-                    .isEqualTo(scanned.stream().map(PeerFlowsTest::ageless).toList());
+                    .isEqualTo(scanned.stream().map(PeerFlowsTest::withoutAgeAndIdleTime).toList());
         }
     }
 
@@ -297,7 +297,7 @@ class PeerFlowsTest {
                 Optional.empty());
     }
 
-    private static Set<FlowRecord> ageless(List<FlowRecord> flows) {
+    private static Set<FlowRecord> withoutAgeAndIdleTime(List<FlowRecord> flows) {
         return flows.stream()
                 .map(flow -> new FlowRecord(
                         flow.protocol(),
@@ -310,9 +310,9 @@ class PeerFlowsTest {
                 .collect(Collectors.toSet());
     }
 
-    private static TrackedFlow ageless(TrackedFlow tracked) {
+    private static TrackedFlow withoutAgeAndIdleTime(TrackedFlow tracked) {
         Flow flow = tracked.flow();
-        Flow ageless = new Flow(
+        Flow withoutAgeAndIdleTime = new Flow(
                 flow.client(),
                 flow.vip(),
                 flow.target(),
@@ -323,7 +323,7 @@ class PeerFlowsTest {
                 flow.totals(),
                 flow.splice(),
                 flow.sniRoute());
-        return new TrackedFlow(ageless, tracked.proxy(), tracked.target(), tracked.silent(), tracked.source());
+        return new TrackedFlow(withoutAgeAndIdleTime, tracked.proxy(), tracked.target(), tracked.silent(), tracked.source());
     }
 
     /** Creates a flow, which is IPv6 if the number is odd. */

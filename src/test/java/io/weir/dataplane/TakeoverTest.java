@@ -112,7 +112,10 @@ class TakeoverTest extends TakeoverFixture {
         }
     }
 
-    /** Each case continues with the data path of the previous test, in which all flows have expired. */
+    /**
+     * Each case continues with the data path of the previous test, in which all flows have expired. The case ABI must
+     * run first, because it discards the events that the previous test has left unread.
+     */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
     @Order(2)

@@ -316,7 +316,7 @@ class ClusterLabTest {
         }
     }
 
-    /** This test continues from the previous one, which left the first node down and the VIP on the second node. */
+    /** The previous test has left the first node's link down, and the VIP on the second node. */
     @Test
     @Order(6)
     @Tag("slow")

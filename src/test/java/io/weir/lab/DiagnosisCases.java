@@ -96,6 +96,10 @@ abstract class DiagnosisCases extends ExplainCases {
 
     @AfterAll
     void restoreSite() {
+        site.client().run("nft 'add table inet deaf; delete table inet deaf'");
+        site.serverHost(2).ip("route flush type unreachable");
+        List.of(STRANGER, "192.0.2.12", "192.0.2.13")
+                .forEach(address -> site.client().ip("address delete " + address + "/24 dev eth0"));
         site.lab().keeps(shared.node());
         site.lab().rollBack(before);
         site.switchTo(XdpMode.AUTO, () -> shared.withNewService(1, "", ""));

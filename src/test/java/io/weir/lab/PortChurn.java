@@ -41,12 +41,12 @@ final class PortChurn {
      * Opens and closes this many connections, and returns the achieved number of connections per second. The site must
      * be two-arm, with offloads and no earlier traffic. Afterwards, the node runs without proxies.
      *
-     * @param hostsPorts the ephemeral port range of the load balancer; Weir uses the remaining ports for NAT
+     * @param ephemeralPorts the ephemeral port range of the load balancer; Weir uses the remaining ports for NAT
      */
-    static double run(Site site, Weir weir, int connections, String hostsPorts) throws Exception {
+    static double run(Site site, Weir weir, int connections, String ephemeralPorts) throws Exception {
         Lab.Checkpoint bare = site.lab().checkpoint();
         String defaultPorts = site.balancer().command("sysctl", "-n", LOCAL_PORTS);
-        site.balancer().sysctl(LOCAL_PORTS + "=" + hostsPorts);
+        site.balancer().sysctl(LOCAL_PORTS + "=" + ephemeralPorts);
         try {
             double rate = churn(site, weir, connections);
             weir.reconfigure(configuration(weir, ""));
