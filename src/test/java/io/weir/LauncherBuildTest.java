@@ -98,8 +98,9 @@ class LauncherBuildTest {
     }
 
     @Test
-    void inside_an_unrelated_git_repository_the_package_timestamp_comes_from_file_times(@TempDir Path directory)
+    void the_package_timestamp_does_not_come_from_an_unrelated_git_repository(@TempDir Path directory)
             throws Exception {
+        // The sources are inside another project's repository, so the timestamp comes from their modification times.
         String script = COMMIT + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT
                 touch -d @1600000000 $ROOT/pom.xml

@@ -142,8 +142,9 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
-    void installing_warns_and_starts_nothing_if_another_installation_owns_the_unit(String program, boolean starts)
+    void the_installer_does_not_start_the_systemd_unit_of_another_installation(String program, boolean starts)
             throws Exception {
+        // The installer prints a warning instead.
         Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
         Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
         assertThat(run("postinst", Map.of("STATE", "active"), "configure")).isZero();

@@ -130,7 +130,8 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void the_last_reload_metric_reports_invalid_files_but_ignores_invalid_api_requests() {
+    void an_invalid_api_request_does_not_mark_the_last_reload_as_failed() {
+        // In contrast, an invalid file sets the metric lb_config_last_reload_successful to 0.
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
 
         assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);

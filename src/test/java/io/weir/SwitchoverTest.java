@@ -72,8 +72,9 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(out.toString()).contains("systemctl reload nginx").doesNotContain("disable --now nginx");
     }
 
+    /** A VIP is never used as a seed. */
     @Test
-    void setup_lists_both_hosts_as_cluster_seeds_and_never_a_vip() throws IOException {
+    void setup_uses_the_addresses_of_both_hosts_as_cluster_seeds() throws IOException {
         switchOver("--peer", "192.0.2.252", "--shared");
         assertThat(etc.resolve("weir/weir.edn"))
                 .content()
@@ -84,8 +85,9 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(err.toString()).contains("192.0.2.251 is an address of this host");
     }
 
+    /** Setup also changes keepalived to track Weir. */
     @Test
-    void setup_with_join_fetches_the_cluster_configuration_and_adapts_keepalived() throws IOException {
+    void the_join_option_makes_setup_fetch_the_configuration_of_the_cluster() throws IOException {
         String keys = "A".repeat(43) + "=\n";
         String configuration = "{:proxies [] :settings {:revisions true}}\n";
         services = with("join", _ -> keys + "\0" + configuration);

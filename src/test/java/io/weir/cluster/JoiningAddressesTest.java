@@ -26,7 +26,7 @@ class JoiningAddressesTest {
     private final PeerSearch search = new PeerSearch(List.of(SEED), SELF, aliases, Duration.ofSeconds(10));
 
     @Test
-    void a_reachable_address_that_never_joins_counts_as_joining_only_until_the_timeout() {
+    void a_node_stops_expecting_a_reachable_address_to_join_after_the_timeout() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT - 1)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT)).isEmpty();

@@ -37,7 +37,7 @@ class MissingPeersTest {
 
     /** The node skips its own address in the list. */
     @Test
-    void after_the_seed_list_changes_only_the_new_list_is_contacted() {
+    void a_new_seed_list_replaces_the_old_one() {
         missing.seeds(List.of(address(1), address(3), address(4)));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
     }

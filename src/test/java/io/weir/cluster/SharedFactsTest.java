@@ -108,8 +108,9 @@ class SharedFactsTest {
         fabric.close();
     }
 
+    /** Starting or cancelling the drain on one node applies to all nodes. */
     @Test
-    void a_drain_spreads_to_all_nodes_and_completes_when_none_has_connections_left() {
+    void a_drain_completes_only_when_no_node_has_any_connections_left() {
         nodes.get(1).connections.set(3);
         nodes.get(0)
                 .engine

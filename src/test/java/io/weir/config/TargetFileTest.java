@@ -96,7 +96,7 @@ class TargetFileTest {
     }
 
     @Test
-    void json_that_is_cut_anywhere_is_refused() {
+    void a_json_file_that_is_truncated_at_any_position_is_refused() {
         String whole = "[{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}, {\"targets\": []}]";
         IntStream.range(0, whole.length())
                 .mapToObj(length -> whole.substring(0, length))
@@ -116,14 +116,16 @@ class TargetFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a:1\r\n", "[{\"targets\":\r\n[\"a:1\"]}]\r\n"})
-    void a_target_file_may_have_a_byte_order_mark_crlf_and_utf_16(String text) throws Exception {
+    void a_target_file_may_be_written_in_utf_8_or_utf_16(String text) throws Exception {
+        // Each file has a byte order mark and CRLF line endings.
         assertThat(read("\ufeff" + text)).isEqualTo("a:1=100");
         Files.writeString(file(), "\ufeff" + text, StandardCharsets.UTF_16LE);
         assertThat(read(Set.of())).isEqualTo("a:1=100");
     }
 
     @Test
-    void a_target_file_is_refused_if_it_is_missing_too_large_or_a_fifo() throws Exception {
+    void a_missing_or_oversized_target_file_is_refused() throws Exception {
+        // A FIFO is refused too.
         assertThatThrownBy(() -> read(Set.of())).hasMessageStartingWith("cannot read " + file());
         assertThat(read("a:1~".repeat(1024))).isNotEmpty();
         assertThatThrownBy(() -> read("a:1~".repeat(1025))).hasMessageContaining("line 1025 exceeds the limit");
@@ -189,7 +191,7 @@ class TargetFileTest {
     }
 
     @Test
-    void a_revision_can_use_only_target_files_in_the_configuration_directory() {
+    void a_revision_cannot_use_a_target_file_outside_the_configuration_directory() {
         assertThat(revision("web", "").proxies()).hasSize(1);
         assertThat(revision(file().toString(), "").proxies()).hasSize(1);
         for (String list : Set.of("", "\n;; weir-list 1 /run/web lb 0 0000000000000000 \n")) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class AttachmentLifecycleTest extends KernelDataplaneFixture {
 
     @Test
-    void renamed_interface_stays_attached() throws Exception {
+    void a_renamed_interface_stays_attached() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             Image.Hook hook = new Image.Hook(index, XdpMode.NATIVE);

@@ -47,7 +47,7 @@ class FlowEventsTest {
     }
 
     @Test
-    void every_event_is_read_or_counted_as_lost_after_an_overflow() {
+    void an_event_that_does_not_fit_into_the_buffer_is_counted_as_lost() {
         Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(FLOWS);
         try (KernelDataplane before = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
             before.apply(new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, true, false, 0)));

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
-    void written_configuration_is_read_back_from_the_maps_after_a_restart() throws Exception {
+    void the_configuration_is_read_back_from_the_maps_after_a_restart() throws Exception {
         Image written = inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -249,7 +249,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void network_change_invalidates_cached_next_hops() throws Exception {
+    void a_network_change_invalidates_the_cached_next_hops() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 long before = generation();

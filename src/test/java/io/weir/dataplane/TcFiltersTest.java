@@ -94,7 +94,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void restart_and_detach_work_with_tcx_even_if_the_interface_has_a_shared_tc_filter_block() throws Exception {
+    void a_shared_tc_filter_block_does_not_prevent_restarting_or_detaching_with_tcx() throws Exception {
         namespaces.in("lb", "tc qdisc add dev front ingress_block 1 egress_block 2 clsact");
         inside(() -> {
             assumeTrue(TcHook.Kind.ofKernel() == TcHook.Kind.LINK, "the kernel lacks TCX");

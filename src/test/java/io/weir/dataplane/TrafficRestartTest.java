@@ -31,7 +31,7 @@ class TrafficRestartTest {
      * contain the VIP of every open connection, even if the VIP's listener was removed.
      */
     @Test
-    void connection_of_a_removed_listener_survives_a_restart() throws Exception {
+    void a_connection_survives_a_restart_even_if_its_listener_was_removed() throws Exception {
         Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
         KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
@@ -53,7 +53,7 @@ class TrafficRestartTest {
     }
 
     @Test
-    void connection_survives_restarts_that_resize_the_table() throws Exception {
+    void a_connection_survives_restarts_that_resize_the_flow_table() throws Exception {
         try (ServerSocket server = lab.listen("10.0.2.2")) {
             KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.NATIVE, "10.0.1.1", "10.0.2.2"));
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {

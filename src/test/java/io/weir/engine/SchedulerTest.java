@@ -73,7 +73,7 @@ class SchedulerTest {
     }
 
     @Test
-    void close_waits_for_a_running_periodic_task_without_interrupting_it() throws InterruptedException {
+    void closing_the_scheduler_lets_a_running_periodic_task_finish() throws InterruptedException {
         CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
         AtomicBoolean endedUninterrupted = new AtomicBoolean();
         scheduler.every("slow", SHORT, () -> {
@@ -93,7 +93,8 @@ class SchedulerTest {
     }
 
     @Test
-    void close_interrupts_a_waiting_loop_and_waits_for_its_end() throws InterruptedException {
+    void closing_the_scheduler_interrupts_a_blocked_loop() throws InterruptedException {
+        // close() returns only after the loop has ended.
         AtomicBoolean ended = new AtomicBoolean();
         scheduler.loop("waiting", () -> {
             try {

@@ -37,7 +37,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void close_flags_are_omitted_for_a_peer_with_an_older_version_and_the_peer_stays_in_sync() {
+    void an_older_peer_stays_in_sync_without_receiving_close_flags() {
         nodes.carry(owner, 2);
         owner.setCloseFlags(0, BOTH_FINS);
         nodes.withoutCloseFlags.add(new NodeId("lb-3"));

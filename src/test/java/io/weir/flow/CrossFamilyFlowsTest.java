@@ -72,7 +72,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void flows_without_ipv4_ipv6_translation_are_replicated_in_the_older_frame_formats() {
+    void flows_that_keep_their_address_family_are_replicated_in_the_older_frame_formats() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
                 Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 
@@ -99,7 +99,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void an_older_peer_never_gets_a_cross_family_flow_and_stays_in_sync() {
+    void an_older_peer_stays_in_sync_although_it_gets_no_cross_family_flows() {
         SideBySide.Node owner = nodes.add("lb-1");
         SideBySide.Node current = nodes.add("lb-2");
         nodes.withoutCrossFamily.add(new NodeId("lb-3"));

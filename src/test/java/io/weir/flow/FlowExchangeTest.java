@@ -109,7 +109,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void after_a_checksum_mismatch_only_the_flows_in_the_differing_hash_bucket_are_resent() {
+    void a_node_resends_only_the_flows_of_the_bucket_whose_checksum_differs() {
         nodes.carry(one, 5_000);
         long before = nodes.status(one).peers().get(two.id).sentBytes();
 
@@ -126,7 +126,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_reports_out_of_sync_until_a_digest_mismatch_is_repaired() {
+    void a_node_is_out_of_sync_until_a_digest_mismatch_is_repaired() {
         nodes.run(Duration.ofMillis(500));
         openWithLostEvent(one, 1);
         nodes.compare(two);

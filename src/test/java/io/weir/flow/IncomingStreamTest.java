@@ -66,7 +66,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_comparison_of_flow_tables_waits_until_a_running_transfer_has_ended() {
+    void flow_tables_are_not_compared_until_the_current_transfer_has_ended() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();
@@ -142,7 +142,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void stream_restarts_without_flows_do_not_count_as_sync_progress() {
+    void restarting_a_stream_without_sending_flows_does_not_count_as_sync_progress() {
         for (int attempt = 1; attempt < 20; attempt++) {
             receive(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
         }

@@ -105,9 +105,10 @@ abstract class DiagnosisCases extends ExplainCases {
         site.switchTo(XdpMode.AUTO, () -> shared.withNewService(1, "", ""));
     }
 
+    /** The failures also appear in the output of {@code weir connections --failed}. */
     @Test
     @Order(8)
-    void each_kind_of_connection_failure_appears_in_the_counters_the_list_and_the_log() throws IOException {
+    void each_kind_of_connection_failure_is_counted_and_logged() throws IOException {
         site.serverHost(2).run("ip route add unreachable 192.0.2.12");
         site.client()
                 .run(

@@ -56,7 +56,7 @@ class DnsTest {
     }
 
     @Test
-    void a_host_name_follows_dns_changes_and_keeps_its_last_addresses_if_lookups_fail() throws Exception {
+    void a_host_name_keeps_its_last_addresses_until_a_new_lookup_succeeds() throws Exception {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Program server = Dnsmasq.serve(node, RECORDS);

@@ -60,7 +60,7 @@ class FaultTest {
     /** The kernel reports a failed XDP redirect only through a tracepoint, which Weir uses to count the lost frames. */
     @Test
     @Order(1)
-    void frames_refused_by_a_NIC_are_counted_and_forwarding_falls_back_to_tc() throws Exception {
+    void forwarding_falls_back_to_tc_when_a_NIC_refuses_redirected_frames() throws Exception {
         try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String server = conversation.ask();
             assertThat(weir.verdict("redirect_lost")).isZero();

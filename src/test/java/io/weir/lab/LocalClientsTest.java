@@ -227,7 +227,7 @@ class LocalClientsTest {
      */
     @Test
     @Order(12)
-    void a_wildcard_listener_ignores_unassigned_addresses_in_a_loopback_interface_subnet() throws IOException {
+    void a_wildcard_listener_ignores_unassigned_addresses_in_the_subnet_of_the_loopback_interface() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
@@ -275,7 +275,8 @@ class LocalClientsTest {
 
     @Test
     @Order(3)
-    void nat_without_hairpin_serves_local_clients_on_host_addresses_but_not_on_loopback() throws IOException {
+    void a_nat_proxy_without_the_hairpin_option_refuses_loopback_clients() throws IOException {
+        // The proxy still serves local clients that connect to another address of this host.
         assertServed(Office.BALANCER, 90, "far");
         for (String ip : LOOPBACK.both()) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);

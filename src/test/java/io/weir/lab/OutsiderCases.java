@@ -131,7 +131,7 @@ abstract class OutsiderCases {
 
     @Test
     @Order(1)
-    void a_neighbour_cannot_reach_other_ports_of_a_target_if_protect_targets_is_set() throws Exception {
+    void the_protect_targets_option_stops_a_neighbour_from_reaching_a_target_directly() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
         // Restart the node, because it warns about exposed targets only at startup. This test runs first, so that the

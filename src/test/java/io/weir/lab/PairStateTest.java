@@ -116,7 +116,7 @@ class PairStateTest {
 
     @Test
     @Order(3)
-    void closed_connections_are_not_counted_after_a_failover_despite_lost_close_events() throws IOException {
+    void the_new_master_stops_counting_closed_connections_even_if_it_missed_their_close_events() throws IOException {
         LimitedService service = LimitedService.start("closing", 32, "192.0.2.82");
         Conversation kept = service.connect();
         List<Conversation> unreported = List.of(service.connect(), service.connect());

@@ -113,7 +113,7 @@ class PoolTest {
 
     @Test
     @Order(6)
-    void least_connections_balancing_sends_all_new_connections_to_a_target_that_has_become_idle() {
+    void the_least_connections_algorithm_sends_all_new_connections_to_an_idle_target() {
         serve(8002, 1, 2);
         Map<String, List<Conversation>> first = burst(8002, 200);
         assertThat(first.get("web1").size())
@@ -253,7 +253,8 @@ class PoolTest {
 
     @Test
     @Order(8)
-    void a_wildcard_listener_serves_this_hosts_address_and_skips_a_drained_target() {
+    void a_wildcard_listener_balances_only_connections_that_are_addressed_to_this_host() {
+        // The listener also skips a drained target.
         serve(8011, 1, 3);
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
                 .containsOnlyKeys("web1", "web3");

@@ -172,7 +172,7 @@ class RealServersTest {
     }
 
     @Test
-    void curl_dig_and_psql_reach_servers_of_the_other_address_family() {
+    void real_clients_reach_servers_of_the_other_address_family() {
         Postgres.primary(host);
         Nginx.serve(host);
         Nginx.Asset asset = Nginx.asset(site.lab(), "asset", 20);

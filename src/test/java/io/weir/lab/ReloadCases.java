@@ -78,9 +78,10 @@ abstract class ReloadCases {
         return Crowd.ask(40, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
     }
 
+    /** The reloads change the weights and remove targets, and one reload is refused. */
     @Test
     @Order(1)
-    void a_download_survives_weight_changes_target_removals_and_refused_reloads() throws Exception {
+    void a_download_continues_while_the_configuration_is_reloaded() throws Exception {
         Nginx.Asset asset = Nginx.asset(site.lab(), "big", 256);
         Download download =
                 Download.start(site.client(), "http://" + Site.VIP_V4 + ":" + FILES_PORT + "/" + asset.name());

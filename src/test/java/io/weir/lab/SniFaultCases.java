@@ -60,7 +60,7 @@ abstract class SniFaultCases {
 
     @Test
     @Order(3)
-    void hello_bytes_lost_between_weir_and_the_target_are_retransmitted() throws Exception {
+    void weir_retransmits_a_client_hello_that_is_lost_on_the_way_to_the_target() throws Exception {
         greetDespiteLossOf("meta length > 100");
     }
 

@@ -53,7 +53,7 @@ final class PackageFormatsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {DEB, RPM, TARBALL})
-    void a_package_is_identical_for_any_build_directory_and_umask(String file) {
+    void a_package_does_not_depend_on_the_build_directory_or_the_umask(String file) {
         assertThat(first.resolve(file)).hasSameBinaryContentAs(second.resolve(file));
     }
 

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
-    void each_tcp_state_change_caused_by_a_fin_or_rst_is_reported_to_peers_once() {
+    void a_change_of_the_close_flags_is_reported_to_peers_only_once() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -161,7 +161,8 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_connection_deleted_by_a_peer_is_reset_even_right_after_a_takeover(Family family) {
+    void a_connection_is_reset_if_a_peer_reports_that_it_was_deleted(Family family) {
+        // This holds even right after this node has taken the connection over.
         for (boolean isPromoted : new boolean[] {false, true}) {
             runReplicating(family, story -> {
                 Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -205,7 +206,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_dsr_flow_records_fins_reported_by_a_peer_even_after_a_takeover() {
+    void a_peer_can_report_fins_for_a_dsr_flow_even_after_a_takeover() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 

@@ -43,8 +43,9 @@ abstract class HelloFloodCases extends HelloFixture {
         });
     }
 
+    /** Each eviction is counted. */
     @Test
-    void a_full_client_hello_table_evicts_its_oldest_connections_and_counts_the_evictions() {
+    void the_oldest_connections_are_evicted_when_the_table_of_client_hellos_is_full() {
         times(1, random -> {
             int silent = 4 * Hellos.PLACES;
             holdPlaces(10_000, silent);
@@ -109,7 +110,7 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     @Test
-    void expired_altered_and_stolen_syn_cookies_are_rejected() {
+    void a_syn_cookie_is_rejected_if_it_is_expired_or_altered_or_stolen() {
         times(1, random -> {
             Caller caller = new Caller(story);
             Caller late = caller.next();

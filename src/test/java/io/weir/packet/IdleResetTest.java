@@ -149,7 +149,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_reset_connection_no_longer_counts_against_the_targets_limit() {
+    void an_idle_reset_makes_room_on_a_target_that_is_at_its_connection_limit() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT).withLimits(Map.of(TARGET, 1)));
             story.node(setup -> Pooling.inTurns(setup, TARGET));
@@ -194,7 +194,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_reset_reported_by_a_peer_is_ignored_if_the_connection_is_active_on_this_node() {
+    void a_connection_that_is_active_on_this_node_survives_an_idle_reset_by_a_peer() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, DUE);
@@ -203,7 +203,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_reset_reported_by_a_peer_ends_a_connection_that_is_idle_here_too() {
+    void a_connection_that_is_idle_on_this_node_ends_when_a_peer_resets_it() {
         run(Family.V4, story -> {
             takeOver(story);
             story.later(TIMEOUT);

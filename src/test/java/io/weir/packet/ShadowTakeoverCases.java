@@ -43,7 +43,8 @@ abstract class ShadowTakeoverCases extends ShadowsFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void only_a_newer_flow_from_a_peer_replaces_a_local_flow_with_the_same_client_port(Family family) {
+    void a_flow_from_a_peer_replaces_a_local_flow_only_if_it_is_newer(Family family) {
+        // Both flows have the same client address and port, but different targets.
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.later(5);

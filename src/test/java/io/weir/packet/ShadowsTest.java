@@ -33,9 +33,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 @KernelTest
 class ShadowsTest extends ShadowTakeoverCases {
 
+    /** Also checks that replicated flows are read back unchanged. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void replicated_flows_are_read_back_unchanged_and_only_their_owner_can_remove_them(Family family) {
+    void a_replicated_flow_can_be_removed_only_by_its_owner(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord one = flow(story, CLIENT, VIP, TARGET);
             FlowRecord other = flow(story, OTHER_CLIENT, VIP, OTHER_TARGET);

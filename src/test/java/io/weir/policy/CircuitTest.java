@@ -88,7 +88,7 @@ class CircuitTest {
             counts begin anew after a reset        | 1:4/4/4 2:RESET 3:4/4/4              | C C C
             kept open by the operator              | 1:5/5/5 2:OPEN 60:                   | O O O
             """)
-    void connection_counts_drive_the_circuit_to_the_expected_states(String situation, String script, String trail) {
+    void the_state_of_a_circuit_follows_the_outcomes_of_its_connections(String situation, String script, String trail) {
         List<String> seen = new ArrayList<>();
         Circuit circuit = Circuit.CLOSED;
         for (String step : script.split(" ")) {

@@ -22,7 +22,7 @@ class ImbalanceTest {
             a full target attracts nothing       | 1 1   | 90 10       | - 0      | 0   | 0 0
             a group without connections is even  | 1 2   | 0 0         | - -      | 0   | 0 0
             """)
-    void a_targets_surplus_is_its_open_connections_minus_its_weighted_share(
+    void the_surplus_of_a_target_equals_its_open_connections_minus_its_weighted_share(
             String name, String weights, String open, String room, int absent, String surplus) {
         assertThat(imbalance(weights, open, room, absent).surplus()).isEqualTo(numbers(surplus));
     }

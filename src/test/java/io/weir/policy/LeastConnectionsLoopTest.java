@@ -37,7 +37,7 @@ class LeastConnectionsLoopTest {
         "4, 70 20 10, false",
         "4, 1 1 1 1 1 1 1 1 1 1, true",
     })
-    void connections_converge_to_the_weights_without_oscillating(
+    void the_distribution_of_connections_converges_to_the_weights_without_oscillating(
             double lifetime, String weightsText, boolean weighted) {
         double[] weights = Arrays.stream(weightsText.split(" "))
                 .mapToDouble(Double::parseDouble)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class MaglevSharesTest {
 
     @Test
-    void each_target_gets_slots_in_proportion_to_its_weight_give_or_take_one() {
+    void each_target_gets_its_weighted_share_of_the_slots_to_within_one_slot() {
         Seed.times(200, MaglevSharesTest::sharesAreExact);
     }
 

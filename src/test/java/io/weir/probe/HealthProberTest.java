@@ -159,7 +159,7 @@ class HealthProberTest {
         "CONNECTION_REFUSED,NETWORK_UNREACHABLE,5",
         "NETWORK_UNREACHABLE,CONNECTION_REFUSED,5"
     })
-    void after_a_local_link_failure_one_passed_check_makes_a_target_healthy(
+    void one_passed_check_restores_a_target_that_failed_because_the_local_link_was_down(
             CheckError first, CheckError second, int passedChecks) {
         // One passed check is enough only if all failures were link failures. If one failure was a refused connection,
         // the target needs the usual five passed checks.
@@ -345,7 +345,7 @@ class HealthProberTest {
     }
 
     @Test
-    void nothing_is_reported_after_close() {
+    void a_closed_prober_reports_nothing() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(500);

@@ -181,7 +181,7 @@ class NameWatchTest {
     }
 
     @Test
-    void nothing_is_reported_for_a_removed_name_or_after_close() {
+    void a_lookup_is_not_reported_if_its_name_was_removed_or_the_watch_was_closed() {
         world.holding = true;
         NameWatch watch = world.watch(Optional.empty());
         watch.setNames(Map.of("gone", REFRESH, "web", REFRESH));

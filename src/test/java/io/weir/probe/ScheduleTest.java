@@ -41,7 +41,8 @@ class ScheduleTest {
     }
 
     @Test
-    void new_tasks_first_run_within_a_second_and_then_spread_out_over_the_interval() {
+    void new_tasks_are_spread_evenly_over_the_interval_after_their_first_run() {
+        // The first run of each task starts within a second.
         schedule.setTasks(many(1000, Duration.ofSeconds(10)), 0);
         List<Turn> turns = pass(0, 20_000);
 

@@ -101,7 +101,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_drain_waits_until_survivors_have_taken_over_the_connections_of_a_dead_node() {
+    void a_drain_stays_incomplete_until_other_nodes_take_over_the_connections_of_a_dead_node() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().run(10_000);
@@ -220,7 +220,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_target_failure_report_is_withdrawn_when_the_reporting_node_dies_or_stops_checking() {
+    void a_reported_target_failure_is_withdrawn_when_the_reporting_node_dies_or_stops_checking() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             ProxyTarget target = FactPlan.TARGETS.getLast();

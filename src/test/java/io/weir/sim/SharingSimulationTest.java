@@ -37,7 +37,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_with_drain_sharing_disabled_takes_no_part_in_a_drain_started_by_a_peer() {
+    void a_node_ignores_a_drain_from_a_peer_if_its_drain_sharing_is_disabled() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.drain(ONE, TARGET);
@@ -56,7 +56,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_drain_started_while_sharing_is_off_reaches_all_nodes_once_sharing_is_on() {
+    void an_earlier_drain_reaches_all_nodes_when_sharing_is_enabled_again() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.plan().share(TWO, true, true, false);

@@ -42,7 +42,8 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void each_closed_connection_is_logged_as_one_line_and_shutdown_flushes_the_buffer() throws Exception {
+    void each_closed_connection_is_logged_as_one_line() throws Exception {
+        // Lines that are still in the buffer are written at shutdown.
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
         tell(1, 2);
@@ -55,7 +56,8 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void lines_are_buffered_while_the_disk_is_full_and_overflows_are_counted() throws Exception {
+    void log_lines_are_buffered_while_the_disk_is_full() throws Exception {
+        // Lines that do not fit into the buffer are counted as lost.
         Path path = directory.resolve("access.log");
         Files.createSymbolicLink(path, Path.of("/dev/full"));
         AccessLogWriter writer = writer(path);

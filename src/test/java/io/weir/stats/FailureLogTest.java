@@ -43,7 +43,7 @@ class FailureLogTest {
     }
 
     @Test
-    void failed_and_closed_connections_have_the_same_fields_in_common_log_format() {
+    void the_common_log_format_uses_the_same_fields_for_failed_and_closed_connections() {
         source.add(Failure.UNANSWERED, 40_000, Instant.EPOCH);
 
         assertThat(LogFormat.ofFailures(AccessLog.Format.CLF, ZoneOffset.UTC)

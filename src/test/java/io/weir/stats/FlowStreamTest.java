@@ -66,7 +66,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void a_flow_event_of_an_sni_routed_connection_includes_its_tcp_sequence_number_offset() throws Exception {
+    void a_flow_event_includes_the_sequence_number_offsets_of_an_sni_connection() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}, Optional.empty()).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             RawEvent plain = Events.raw(4711);

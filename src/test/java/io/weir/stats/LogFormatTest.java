@@ -26,7 +26,7 @@ class LogFormatTest {
     }
 
     @Test
-    void the_source_address_after_nat_is_the_last_field_in_json_and_common_log_format() {
+    void the_translated_source_address_is_the_last_field_in_both_log_formats() {
         Flow.Peer source = new Flow.Peer(IpAddress.parse("10.0.0.81"), 61001);
         Sourced<FlowEvent.Closed> closed =
                 new Sourced<>(Events.closed(4711), Optional.of(new TranslatedSource(source, false)));

@@ -25,7 +25,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void a_full_file_is_rotated_and_only_max_files_are_kept() throws IOException {
+    void rotation_keeps_no_more_than_the_maximum_number_of_files() throws IOException {
         Path path = directory.resolve("access.log");
         try (RotatingFile file = new RotatingFile(path, 10, 3)) {
             for (String line : List.of("aaaa", "bbbb", "cccc", "dddd", "eeee", "ffff", "gggg", "hhhh", "iiii")) {
@@ -39,7 +39,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void a_full_file_is_truncated_if_max_files_is_one() throws IOException {
+    void a_full_file_is_truncated_if_only_one_file_may_be_kept() throws IOException {
         Path path = directory.resolve("access.log");
         write(path, 10, 1, "aaaa");
         write(path, 10, 1, "bbbb");
@@ -63,7 +63,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void writing_restarts_at_the_beginning_after_copytruncate() throws IOException {
+    void the_next_line_is_written_at_the_start_of_a_file_that_logrotate_truncated() throws IOException {
         Path path = directory.resolve("access.log");
         try (RotatingFile file = new RotatingFile(path, 1000, 3)) {
             file.append("one\n".getBytes(US_ASCII));

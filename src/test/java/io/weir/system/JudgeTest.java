@@ -42,7 +42,7 @@ class JudgeTest {
 
     @ParameterizedTest(name = "ended after {0} s, by a reset: {1}")
     @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
-    void an_idle_connection_must_not_end_before_its_timeout_or_without_a_reset(
+    void an_idle_connection_may_be_ended_only_by_a_reset_after_its_timeout(
             double idle, boolean wasReset, boolean isViolation) {
         Connection connection = add(Feature.RESET_IDLE, Kind.IDLE);
         connection.lastExchange = 1;

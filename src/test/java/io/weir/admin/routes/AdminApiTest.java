@@ -223,7 +223,7 @@ class AdminApiTest {
     }
 
     @Test
-    void head_and_options_are_supported() {
+    void the_api_supports_the_HEAD_and_OPTIONS_methods() {
         HttpResponse<String> head = rig.send("HEAD", "/api/v1/status", Optional.empty());
         assertThat(head.statusCode()).isEqualTo(200);
         assertThat(head.body()).isEmpty();
@@ -238,7 +238,8 @@ class AdminApiTest {
     }
 
     @Test
-    void malformed_oversized_or_deeply_nested_request_bodies_are_refused() {
+    void the_api_refuses_a_request_body_that_it_cannot_safely_parse() {
+        // The cases are a wrong content type, an oversized body and a deeply nested body.
         assertThat(rig.post("/api/v1/proxies", API_PROXY, "Content-Type", "text/plain")
                         .statusCode())
                 .isEqualTo(415);

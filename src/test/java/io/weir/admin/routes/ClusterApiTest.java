@@ -33,7 +33,8 @@ class ClusterApiTest {
     }
 
     @Test
-    void without_a_cluster_the_status_is_disabled_and_sync_is_refused() {
+    void the_cluster_status_is_reported_as_disabled_on_a_standalone_node() {
+        // The node also refuses a sync request.
         assertThat(get("status").path("status").asText()).isEqualTo("disabled");
         assertThat(get("status").path("node-id").isNull()).isTrue();
         assertThat(get("status").path("cluster-size").asInt()).isZero();

@@ -128,8 +128,9 @@ class EventsTest {
         assertThat(rig.get("/api/v1/events").statusCode()).isEqualTo(401);
     }
 
+    /** The list omits weight changes. */
     @Test
-    void recent_events_are_listed_newest_first_and_omit_weight_changes() throws IOException {
+    void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {
         try (Reader reader = new Reader("?kinds=weights")) {
             force(false);
             force(true);

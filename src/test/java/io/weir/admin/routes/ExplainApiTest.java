@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ExplainApiTest {
 
     @Test
-    void the_explain_command_omits_the_hint_to_run_the_explain_command() {
+    void the_output_of_weir_explain_does_not_suggest_running_weir_explain() {
         try (Rig rig = new Rig(Rig.OPEN, Rig.WEB.replace(":name \"web\"", ":name \"web\" :mode :full-nat"))) {
             for (Failure failure : Failure.values()) {
                 rig.failures.add(failure, 40_000, Instant.now());

@@ -54,7 +54,8 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void the_api_refuses_to_add_a_file_of_targets_and_names_the_cli_command_to_use() {
+    void the_api_refuses_to_add_a_file_of_targets() {
+        // The error names the CLI command to use instead.
         assertThat(rig.post(TARGETS + "file:new.txt", "").body()).contains("'weir reload'");
 
         rig.operations.replace(

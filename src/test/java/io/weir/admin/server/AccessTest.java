@@ -189,7 +189,7 @@ class AccessTest {
                 "localhost:8081 | null | 403",
                 "localhost | https://ops.example | 200",
             })
-    void without_an_api_key_headers_that_name_a_foreign_site_are_refused(String host, String origin, int status)
+    void a_node_without_an_api_key_refuses_a_foreign_host_or_origin_header(String host, String origin, int status)
             throws IOException {
         AdminApi settings =
                 settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("https://ops.example"));
@@ -220,7 +220,7 @@ class AccessTest {
     }
 
     @Test
-    void without_an_api_key_the_cors_wildcard_origin_allows_only_reading() throws IOException {
+    void a_node_without_an_api_key_lets_a_wildcard_origin_read_but_not_write() throws IOException {
         AdminApi settings = settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("*"));
         try (Rig rig = new Rig(settings)) {
             String[] origin = {"Origin", "https://evil.example"};

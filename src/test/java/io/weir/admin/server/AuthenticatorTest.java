@@ -69,7 +69,7 @@ class AuthenticatorTest {
         "172.17.0.2, 403 foreign-address",
         "2001:db8::2, 403 foreign-address"
     })
-    void without_a_key_only_local_callers_are_admitted(String address, String answer) {
+    void remote_callers_are_refused_if_no_api_key_is_configured(String address, String answer) {
         for (Access access : Access.values()) {
             assertThat(answer(callers(Optional.empty()), access, caller(address)))
                     .as(access + " by " + address)
@@ -110,7 +110,7 @@ class AuthenticatorTest {
         "https://ops.example, https://evil.example, READ, 403 foreign-origin",
         "https://ops.example, null, READ, 403 foreign-origin"
     })
-    void without_an_api_key_only_listed_origins_and_the_dashboard_may_write(
+    void only_listed_origins_and_the_dashboard_may_write_if_no_api_key_is_configured(
             String allowed, String origin, Access access, String answer) {
         assertThat(answer(callers(Optional.empty(), allowed), access, caller("127.0.0.1", "Origin", origin)))
                 .isEqualTo(answer);

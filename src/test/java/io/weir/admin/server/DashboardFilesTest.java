@@ -56,7 +56,7 @@ class DashboardFilesTest {
     }
 
     @Test
-    void dashboard_files_are_read_only_and_unknown_files_return_404() {
+    void the_dashboard_serves_only_known_files_and_refuses_writes() {
         try (Rig rig = new Rig()) {
             HttpResponse<String> refused = rig.post("/", "{}");
             assertThat(refused.statusCode()).isEqualTo(405);

@@ -298,7 +298,7 @@ class CliTest {
     }
 
     @Test
-    void status_reports_a_data_path_attached_in_another_namespace() {
+    void the_status_command_reports_that_the_data_path_is_attached_in_another_namespace() {
         services.elsewhere = Optional.of("is attached in another network namespace: enter that one (nsenter)");
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())

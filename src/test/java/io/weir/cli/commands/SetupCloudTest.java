@@ -54,7 +54,7 @@ class SetupCloudTest extends SetupFixture {
     }
 
     @Test
-    void setup_suggests_adding_the_vm_timers_option_on_a_virtual_machine() {
+    void setup_suggests_the_vm_timers_option_if_the_host_is_a_virtual_machine() {
         assertThat(setup(PAIR)).isZero();
         services.isVirtualMachine = true;
         assertThat(setup(PAIR + "--vm-timers")).isZero();

@@ -92,7 +92,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251, only with --mode full-nat", "127.0.0.1, cannot reach the backend"})
-    void in_nat_mode_only_a_node_without_a_peer_can_be_its_own_backend(String own, String error) {
+    void a_node_in_nat_mode_cannot_be_its_own_backend_if_it_has_a_peer(String own, String error) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
@@ -119,7 +119,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void setup_dry_run_shows_the_files_without_writing_them() {
+    void a_dry_run_of_setup_shows_the_files_without_writing_them() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString())
                 .contains("+++ " + etc.resolve("weir/weir.edn"), "+   :listen {:interfaces [\"eth0\"]");
@@ -127,7 +127,8 @@ class SetupCommandTest {
     }
 
     @Test
-    void cancelled_and_dry_run_joins_warn_that_the_token_is_used_up() {
+    void a_cancelled_join_warns_that_the_token_is_used_up() {
+        // A join with --dry-run also warns of this.
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 

@@ -82,7 +82,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_as_json_uses_the_field_names_of_the_admin_api() throws IOException {
+    void the_status_command_uses_the_same_json_field_names_as_the_admin_api() throws IOException {
         count();
         JsonNode status = json("status", "--json");
 

@@ -44,7 +44,8 @@ class DoctorTest {
     }
 
     @Test
-    void an_unprivileged_user_gets_a_warning_and_no_data_path_findings() throws IOException {
+    void doctor_tells_an_unprivileged_user_to_run_it_with_sudo() throws IOException {
+        // It must not claim that no data path is attached.
         try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             List<Finding> findings = examine("""
                     {:name "web" :listen {:interfaces ["lo"] :port 80}

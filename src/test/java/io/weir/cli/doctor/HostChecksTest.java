@@ -84,13 +84,14 @@ class HostChecksTest {
                 .getFirst();
     }
 
+    /** A NIC that is down is a problem. Large receive offload (LRO) is a warning. */
     @ParameterizedTest
     @CsvSource({
         "false, false, PROBLEM, no carrier",
         "true, true, WARNING, ethtool -K eth0 lro off",
         "true, false, GOOD, why the faster native mode is not used"
     })
-    void doctor_reports_a_down_nic_as_a_problem_and_lro_as_a_warning(
+    void the_doctor_command_rates_a_nic_by_its_link_state_and_lro_setting(
             boolean isUp, boolean merges, Finding.Level level, String text) {
         NetworkLink link =
                 new NetworkLink(2, "eth0", 1, Optional.empty(), 1, 1500, 0, 0, isUp, false, Optional.of("pci"));

@@ -74,7 +74,7 @@ class TopFrameTest {
     }
 
     @Test
-    void rates_are_counter_differences_per_second() throws IOException {
+    void a_rate_is_the_increase_of_a_counter_per_second() throws IOException {
         assertThat(three().lines("head", TopRow.Order.NEW, false, 100, 24))
                 .containsExactly(
                         "head",

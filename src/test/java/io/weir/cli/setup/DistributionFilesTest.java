@@ -80,7 +80,8 @@ class DistributionFilesTest {
 
     /** Also checks that BIRD's configuration is found if it is /etc/bird.conf instead of in a subdirectory. */
     @Test
-    void undoing_a_setup_removes_the_networkd_drop_ins_and_restarts_bird() throws IOException {
+    void undoing_a_setup_removes_the_networkd_files_that_it_created() throws IOException {
+        // The undo plan also stops and starts BIRD.
         write("etc/bird.conf", "");
         write("etc/bird.conf.old", "");
         write("etc/weir/setup-record", """

@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_for_a_dead_peer_for_twice_the_drain_check_interval() {
+    void a_dead_peer_remains_part_of_a_drain_for_two_check_intervals() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));

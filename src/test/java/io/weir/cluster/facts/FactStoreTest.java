@@ -66,7 +66,7 @@ class FactStoreTest {
     }
 
     @Test
-    void a_targets_state_does_not_expire_while_a_peer_confirms_it() {
+    void the_state_of_a_target_does_not_expire_while_a_peer_confirms_it() {
         // Only the peer ("owner") has the target in its configuration.
         FactStore owner = new FactStore(INTERVAL);
         owner.configured(Set.of(KEY.target()), 0);

@@ -72,7 +72,7 @@ class EphemeralKeyTest {
                 "0900000000000000000000000000000000000000000000000000000000000080",
                 "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
             })
-    void a_small_order_or_out_of_range_public_key_is_refused(String key) {
+    void a_public_key_is_refused_if_it_has_small_order_or_is_out_of_range(String key) {
         HandshakeTest.refused(LinkRefusal.MALFORMED, () -> alice().agree(bytes(key)));
     }
 }

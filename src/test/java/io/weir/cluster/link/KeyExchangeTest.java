@@ -62,7 +62,8 @@ class KeyExchangeTest {
 
     /** A control for the previous test: the same decryption succeeds with version 1, which has no key exchange. */
     @Test
-    void protocol_version_1_lacks_forward_secrecy_so_the_shared_key_decrypts_a_recorded_session() throws Exception {
+    void the_shared_key_can_decrypt_a_recorded_session_of_protocol_version_1() throws Exception {
+        // Version 1 lacks forward secrecy.
         Pipe toCalled = new Pipe();
         Pipe toCaller = new Pipe();
         Handshake called = Pair.handshake(Pair.CALLED, Pair.ONE);

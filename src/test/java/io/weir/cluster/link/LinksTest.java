@@ -51,7 +51,7 @@ class LinksTest extends LinksFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "::1"})
-    void links_listen_only_on_the_bind_address(String bind) throws IOException {
+    void a_node_accepts_links_only_on_its_bind_address(String bind) throws IOException {
         Links links = node(bind, "one", Pair.ONE, (kind, peer, frame) -> {});
         new Socket(bind, links.port()).close();
         for (String other : List.of("127.0.0.2", bind.equals("::1") ? "127.0.0.1" : "::1")) {

@@ -56,7 +56,7 @@ class EffectsTest {
     }
 
     @Test
-    void the_change_summary_omits_the_share_of_moved_connections_for_targets_from_a_file() {
+    void the_change_summary_gives_no_percentage_if_the_targets_come_from_a_file() {
         Desired file = web("{:file \"web.txt\"}");
 
         assertThat(Effects.between(file, web("{:file \"web.txt\"} \"10.0.0.3:80\""), Map.of()))

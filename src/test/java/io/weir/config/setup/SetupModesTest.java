@@ -45,8 +45,9 @@ class SetupModesTest extends FirstHostFixture {
                 SetupRequest.Cloud.NONE);
     }
 
+    /** In this mode, setup needs no gateway address. */
     @Test
-    void a_two_node_full_nat_setup_needs_no_gateway_and_uses_its_VIP_as_source_address() throws IOException {
+    void a_full_nat_pair_uses_its_VIP_as_the_source_address() throws IOException {
         Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FirstHost());
 
         assertThat(read(setup).proxies().getFirst().option(ProxyOption.MODE)).isEqualTo(Mode.FULL_NAT);

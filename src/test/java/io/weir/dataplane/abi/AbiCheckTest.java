@@ -160,7 +160,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void the_abi_check_detects_changed_struct_fields_enums_and_maps() {
+    void the_abi_check_detects_a_change_to_a_struct_or_enum_or_map() {
         String source = source("weir_abi.bpf.c")
                         .replace("__u64 handshake_resets;", "__u32 handshake_resets; __u32 more;")
                         .replace("__u32 expiry_paused_until;", "__u32 sleeping;")

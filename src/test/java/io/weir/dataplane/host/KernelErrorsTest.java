@@ -23,7 +23,7 @@ class KernelErrorsTest {
             6.1.0-39       | JIT                  | this kernel, 6.1.0-39, lacks a BPF JIT for TC programs: run 'sysctl net.core.bpf_jit_enable=1', or install a kernel with CONFIG_BPF_JIT
             5.14.0-503.el9 | ""                   |
             """)
-    void error_for_an_unsupported_kernel_names_the_missing_features_and_a_remedy(
+    void the_error_for_an_unsupported_kernel_names_the_missing_features_and_a_remedy(
             String release, String missing, String unmet) {
         List<KernelFeature> features = Stream.of(KernelFeature.values())
                 .filter(feature -> missing.contains(feature.name()))

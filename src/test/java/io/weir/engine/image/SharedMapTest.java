@@ -11,8 +11,9 @@ class SharedMapTest {
 
     private final Random random = new Random(4099);
 
+    /** Each edit returns a copy and leaves the original map unchanged. */
     @Test
-    void an_edited_copy_matches_a_plain_map_and_leaves_the_original_unchanged() {
+    void a_shared_map_has_the_same_entries_as_a_plain_map_after_the_same_edits() {
         SharedMap<Integer, String> shared = SharedMap.empty();
         Map<Integer, String> plain = new HashMap<>();
         for (int round = 0; round < 200; round++) {

@@ -106,7 +106,7 @@ class CheckResultsTest {
 
     /** The proxy uses "reject", so it does not fall back to unchecked targets when no target is healthy. */
     @Test
-    void a_healthy_report_from_a_peer_does_not_replace_the_first_local_check() {
+    void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
         assertThat(weights()).containsExactly(0, 0);
 

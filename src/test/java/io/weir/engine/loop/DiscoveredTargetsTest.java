@@ -105,7 +105,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void with_failback_off_traffic_stays_on_the_srv_backup_when_the_primary_recovers() {
+    void traffic_stays_on_the_srv_backup_after_the_primary_recovers_if_failback_is_off() {
         apply(":health-check {} :failback false :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 1));
         checked(Status.HEALTHY, 1, 2);
 
@@ -116,7 +116,8 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void a_discovered_target_gets_no_traffic_until_its_first_health_check_and_then_starts_slowly() {
+    void a_discovered_target_gets_no_traffic_before_its_first_health_check() {
+        // After it passes that check, its weight rises in steps.
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
         checked(Status.HEALTHY, 1);
         assertThat(lastReason()).isEqualTo("as configured");
@@ -188,7 +189,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void in_direct_server_return_a_target_gets_no_connections_unless_it_has_the_listeners_port() {
+    void a_dsr_target_gets_no_connections_if_its_port_differs_from_the_listener_port() {
         apply(
                 ":mode :dsr :default-target {:srv \"a\"}",
                 member(1, 100, 0),

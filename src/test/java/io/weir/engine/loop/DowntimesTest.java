@@ -48,7 +48,7 @@ class DowntimesTest {
     }
 
     @Test
-    void unhealthy_periods_add_up_and_include_the_current_period() {
+    void the_downtime_is_the_sum_of_all_unhealthy_periods_including_the_current_one() {
         checked(Status.HEALTHY, 100);
         assertThat(rig.engine.downtime(TARGET)).isEqualTo(Downtime.NONE);
 
@@ -73,7 +73,7 @@ class DowntimesTest {
     }
 
     @Test
-    void a_reload_keeps_the_downtime_unless_it_removes_the_target() {
+    void a_target_keeps_its_recorded_downtime_unless_a_reload_removes_the_target() {
         checked(Status.UNHEALTHY, 3_000);
         reload(BOTH + " \"10.0.0.3:80\"");
         rig.pass(500);

@@ -43,7 +43,8 @@ class AttachTest {
     }
 
     @Test
-    void a_pinned_xdp_link_outlives_its_descriptor_and_its_program_can_be_replaced() throws Exception {
+    void a_pinned_xdp_link_stays_attached_after_its_descriptor_is_closed() throws Exception {
+        // The link can then be reopened, and its program can be replaced.
         Path pin =
                 Path.of("/sys/fs/bpf/weirtest-link-" + ProcessHandle.current().pid());
         try (BpfProgram first = object.program("first").loaded();
@@ -136,7 +137,7 @@ class AttachTest {
     }
 
     @Test
-    void bpf_prog_test_run_passes_the_ingress_interface_to_the_program() throws Exception {
+    void a_bpf_program_sees_the_given_ingress_interface_during_a_test_run() throws Exception {
         try (BpfProgram first = object.program("first").loaded()) {
             inside(() -> {
                 int index = NetworkInterfaces.index("left").orElseThrow();
@@ -178,7 +179,7 @@ class AttachTest {
     }
 
     @Test
-    void closing_a_network_change_listener_works_after_its_descriptors_were_released() throws Exception {
+    void a_listener_for_network_changes_can_be_closed_after_its_descriptors_were_released() throws Exception {
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();

@@ -38,7 +38,8 @@ class OwnFilesTest {
     }
 
     @Test
-    void a_new_log_is_group_readable_and_an_existing_log_keeps_its_permissions() throws IOException {
+    void only_a_newly_created_log_is_made_readable_by_its_group() throws IOException {
+        // An existing log keeps its permissions.
         Path log = root.resolve("logs/access.log");
         OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
         assertThat(mode(log)).isEqualTo("rw-r-----");
@@ -49,7 +50,7 @@ class OwnFilesTest {
 
     @Test
     @SuppressWarnings("restricted") // umask(2) has no Java API
-    void new_directories_are_not_world_writable_even_without_a_umask() throws Throwable {
+    void a_new_directory_is_not_world_writable_even_if_the_umask_is_zero() throws Throwable {
         Linker linker = Linker.nativeLinker();
         MethodHandle umask = linker.downcallHandle(
                 linker.defaultLookup().find("umask").orElseThrow(), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
@@ -78,7 +79,8 @@ class OwnFilesTest {
     }
 
     @Test
-    void root_owned_symlinks_are_followed_but_those_of_other_users_are_refused() throws IOException {
+    void a_symlink_is_refused_if_an_untrusted_user_owns_it() throws IOException {
+        // A symlink that root owns is followed.
         Path victim = Files.writeString(root.resolve("victim"), "as it was");
         Path link = Files.createSymbolicLink(root.resolve("access.log"), victim);
         OwnFiles.Opened opened = OwnFiles.open(link, OwnFiles.FOR_GROUP);
@@ -137,7 +139,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void tightening_permissions_skips_the_files_of_other_users() throws IOException {
+    void the_permissions_of_a_file_that_another_user_owns_are_not_tightened() throws IOException {
         Path directory = Files.createDirectory(root.resolve("records"));
         Path own = Files.writeString(directory.resolve("own"), "");
         Path theirs = Files.writeString(directory.resolve("theirs"), "");
@@ -153,7 +155,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void tightening_permissions_skips_sticky_directories() throws IOException {
+    void the_permissions_of_a_sticky_directory_are_not_tightened() throws IOException {
         set("rwxrwxrwx", root);
         OwnFiles.close(root);
         assertThat(mode(root)).isEqualTo("rwxr-xr-x");

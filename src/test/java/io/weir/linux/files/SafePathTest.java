@@ -83,7 +83,7 @@ class SafePathTest {
     }
 
     @Test
-    void another_users_log_file_is_refused_in_a_world_writable_directory() throws IOException {
+    void a_log_file_in_a_world_writable_directory_is_refused_if_another_user_owns_it() throws IOException {
         Path log = to(STRANGER, Files.createFile(root.resolve("access.log")));
         assertThat(SafePath.resolve(log)).isEqualTo(log);
         assertThatThrownBy(() -> OwnFiles.read(log, 100)).hasMessageStartingWith(log + " belongs to the user nobody");

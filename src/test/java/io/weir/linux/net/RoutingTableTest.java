@@ -45,7 +45,7 @@ class RoutingTableTest {
     }
 
     @Test
-    void unrouted_unreachable_and_local_addresses_have_no_interface() throws Exception {
+    void an_address_has_no_outgoing_interface_if_it_is_unrouted_or_unreachable_or_local() throws Exception {
         assertThat(to("10.0.0.1")).isEmpty();
         assertThat(to("203.0.113.9")).isEmpty();
         assertThat(to("192.0.2.1")).isEmpty();

@@ -59,7 +59,8 @@ class BirdTest {
     }
 
     @Test
-    void a_down_bgp_session_or_an_unannounced_VIP_is_reported_as_an_outage() {
+    void an_outage_is_reported_if_a_bgp_session_is_down() {
+        // An outage is also reported if BIRD does not announce a VIP.
         List<BgpStatus.Vip> one = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
         Session exporting = new Session("spine", "10.0.0.254", "established", Bird.ownRoutes("""
 Table master4:

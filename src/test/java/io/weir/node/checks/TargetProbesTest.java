@@ -288,7 +288,8 @@ class TargetProbesTest {
     }
 
     @Test
-    void check_latencies_of_a_removed_target_are_discarded_even_if_metrics_are_never_read() throws Exception {
+    void the_latencies_of_a_removed_target_are_discarded_even_if_nobody_reads_the_metrics() throws Exception {
+        // These are the latencies of the health checks.
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         Map<?, ?> latencies = assertThat(probes.latencies())
                 .extracting("targets", InstanceOfAssertFactories.MAP)

@@ -66,7 +66,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_failover_node_owns_only_locally_assigned_addresses_if_its_role_is_unknown() {
+    void a_node_with_an_unknown_failover_role_claims_only_its_locally_assigned_addresses() {
         assertThat(select(":cluster {:enabled true}")).containsExactly(HELD);
         isVrrpRunning = true;
         assertThat(select("")).containsExactly(HELD);

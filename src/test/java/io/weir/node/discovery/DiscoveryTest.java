@@ -355,7 +355,8 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_target_file_is_reread_if_a_symlink_in_its_path_is_replaced_as_kubernetes_does() throws IOException {
+    void a_target_file_is_reread_when_a_symlink_in_its_path_is_replaced() throws IOException {
+        // Kubernetes updates mounted files in this way.
         for (int version = 1; version <= 2; version++) {
             Files.writeString(
                     Files.createDirectory(directory.resolve("v" + version)).resolve("web"),

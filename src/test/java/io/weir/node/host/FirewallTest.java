@@ -107,7 +107,7 @@ class FirewallTest {
                 "drop   | passes | ct state vmap { new : accept }",
                 "drop   |        | ip saddr 10.0.0.0/8 accept"
             })
-    void weir_reports_forwarding_as_allowed_only_if_that_is_certain(String policy, String result, String rule)
+    void weir_does_not_report_forwarding_as_allowed_if_the_firewall_might_block_it(String policy, String result, String rule)
             throws Exception {
         NAMESPACES.in(
                 "lb",

@@ -124,7 +124,7 @@ class HostWatchTest {
     }
 
     @Test
-    void each_network_change_rechecks_the_routes_to_the_targets() throws Exception {
+    void the_routes_to_the_targets_are_checked_again_after_each_network_change() throws Exception {
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip link set front mtu 1400");
             await(() -> view.asked.size() > 1);

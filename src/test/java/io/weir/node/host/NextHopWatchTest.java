@@ -43,8 +43,9 @@ class NextHopWatchTest {
         namespaces.close();
     }
 
+    /** The neighbour entries remain after the watch is closed. */
     @Test
-    void the_kernel_resolves_next_hops_in_advance_and_keeps_them_after_the_watch_is_closed() throws Exception {
+    void the_watch_makes_the_kernel_resolve_next_hops_in_advance() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6, FAR_TARGET));
             for (String hop : List.of("10.9.0.2", "fd09::2", "10.9.0.3", "10.9.0.4")) {

@@ -54,7 +54,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void firewall_does_not_affect_packets_that_the_data_path_forwards() throws IOException {
+    void a_firewall_does_not_affect_the_packets_that_the_data_path_forwards() throws IOException {
         assertThat(of(WEB, REMOTE, true)).isEmpty();
     }
 

@@ -126,7 +126,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void nat_from_IPv6_to_IPv4_warns_if_the_source_address_cannot_fail_over() {
+    void an_IPv6_proxy_causes_a_warning_if_its_IPv4_source_address_cannot_fail_over() {
         assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()
@@ -155,7 +155,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void direct_server_return_without_a_tunnel_requires_on_link_targets() {
+    void direct_server_return_needs_a_tunnel_to_reach_a_target_in_another_subnet() {
         assertThat(Node.of(":mode :dsr", "", FAR).obstacles(true))
                 .singleElement()
                 .asString()

@@ -154,7 +154,8 @@ class TargetOperationsTest {
     }
 
     @Test
-    void unknown_proxies_targets_and_names_are_refused_with_a_specific_reason() {
+    void an_operation_on_an_unknown_proxy_or_target_is_refused_with_a_specific_reason() {
+        // An unresolved DNS name and an undrain of a target that is not draining also have their own reasons.
         Endpoint stranger = Endpoint.of("10.0.0.9", 80);
         assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.drains().start("web", stranger));
         assertRefused(Reason.UNKNOWN_PROXY, () -> loadBalancer.drains().start("none", FIRST));

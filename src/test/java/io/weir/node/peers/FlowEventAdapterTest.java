@@ -123,7 +123,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void resetting_an_idle_connection_sends_peers_a_deletion_that_includes_the_idle_time() {
+    void peers_are_told_the_idle_time_of_a_connection_that_is_reset_for_inactivity() {
         Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
         adapter.seen(

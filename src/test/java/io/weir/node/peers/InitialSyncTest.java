@@ -17,7 +17,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void a_starting_node_waits_to_sync_with_its_initial_peers_but_not_with_peers_that_join_later() {
+    void a_peer_that_joins_after_the_initial_sync_does_not_make_the_node_unready() {
         InitialSync sync = started(false);
         assertThat(sync.behind()).hasValue("the connections of lb-2 are not synchronised yet");
         missing = Optional.empty();

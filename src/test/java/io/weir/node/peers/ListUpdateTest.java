@@ -67,7 +67,7 @@ class ListUpdateTest {
     }
 
     @Test
-    void access_list_files_outside_the_list_directory_are_not_read(@TempDir Path other) throws IOException {
+    void an_access_list_is_not_read_if_its_file_is_outside_the_list_directory(@TempDir Path other) throws IOException {
         Path file = Files.writeString(other.resolve("list"), "192.0.2.1\n");
 
         assertThat(reload(file, "lb-1", BEFORE_THE_FILE).changed()).isEmpty();

@@ -56,7 +56,7 @@ class ListingComparisonTest {
     }
 
     @Test
-    void lagging_10_seconds_behind_a_constantly_changing_target_list_raises_no_alarm() {
+    void no_alarm_is_raised_if_a_changing_target_list_lags_by_10_seconds() {
         assertThat(alarms(second -> second, second -> second - 10)).isEmpty();
         assertThat(alarms(second -> second - 10, second -> second)).isEmpty();
     }

@@ -65,7 +65,7 @@ class ReplicaTargetsTest {
         "TCP, web,   127.0.0.1, 80, ''",
         "TCP, web,   fe80::1%eth0, 80, ''"
     })
-    void the_target_of_a_replicated_flow_gets_a_map_index_only_if_usable(
+    void replicated_flows_add_only_usable_targets_to_the_target_map(
             Protocol protocol, String proxy, String address, int port, String expected) {
         // A target is usable if this node could forward the flow to it.
         Flow.Peer client = new Flow.Peer(Endpoint.of("198.51.100.1", 1).address(), 40_000);

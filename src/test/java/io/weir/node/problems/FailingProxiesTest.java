@@ -113,8 +113,9 @@ class FailingProxiesTest {
         assertThat(at(35)).isEmpty();
     }
 
+    /** Refused connections raise no alert on such a proxy. */
     @Test
-    void on_a_port_range_unanswered_connections_raise_an_alert_but_refused_ones_do_not() {
+    void a_proxy_with_a_port_range_raises_an_alert_only_for_unanswered_connections() {
         port = "\"10000-10100\"";
         at(0);
         fail(100, Failure.REFUSED, 1);

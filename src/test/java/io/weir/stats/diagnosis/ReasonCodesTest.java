@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ReasonCodesTest {
 
     @Test
-    void every_reason_code_in_an_explanation_is_a_reason_of_the_data_path() {
+    void explanations_use_only_reason_codes_that_the_data_path_defines() {
         List<String> codes = Stream.of(Reason.values()).map(Reason::text).toList();
 
         assertThat(codes)
