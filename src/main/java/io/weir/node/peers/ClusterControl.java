@@ -102,7 +102,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         if (!await(() -> joining().isEmpty(), deadline)) {
             throw new RefusedException(
                     RefusedException.Reason.NOT_NOW,
-                    "not synchronized after " + timeout.toSeconds() + " s, because a node has not joined yet: check the"
+                    "not in sync after " + timeout.toSeconds() + " s, because a node has not joined yet: check the"
                             + " load and the log of the node at " + joining() + ", and try again");
         }
         Set<NodeId> peers = service.membership().peers();
