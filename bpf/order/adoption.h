@@ -115,9 +115,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * In a UDP flow, "acknowledgment" shares its memory with "target_checked", the time when the flow's target was
-	 * last checked. Some older Weir versions did not set that time. So for UDP, set a new value instead of copying
-	 * the old value.
+	 * A UDP flow uses the memory of "acknowledgment" for "target_checked", the time of the last check of its target.
+	 * Do not copy this time from the command, because some older Weir versions did not set it.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -53,7 +53,7 @@ class PairStateTest {
     private static Program firstNode;
     private static Program secondNode;
     private static long readyAt;
-    private static String served = "";
+    private static String currentProxies = "";
 
     @BeforeAll
     static void start() {
@@ -93,15 +93,15 @@ class PairStateTest {
     }
 
     /**
-     * Gives both nodes a further proxy that gets its targets from one file. The file is deleted after the first node
+     * Gives both nodes an additional proxy that gets its targets from one file. The file is deleted after the first node
      * has read it. The first node keeps the targets that it read, while the second node finds none.
      */
     private static void makeDiscoveredTargetsDiffer() throws IOException {
         OptionalTargetFile file = new OptionalTargetFile(lab, ABSENT);
         file.write();
-        new Weir(first, "lb1").reconfigure(config(1, served + file.proxy()));
+        new Weir(first, "lb1").reconfigure(config(1, currentProxies + file.proxy()));
         file.delete();
-        new Weir(second, "lb2").reconfigure(config(2, served + file.proxy()));
+        new Weir(second, "lb2").reconfigure(config(2, currentProxies + file.proxy()));
     }
 
     /** The previous test has made the targets differ. */
@@ -359,7 +359,7 @@ class PairStateTest {
 
     /** Replaces the proxies of both nodes. */
     private static void serve(String proxies) {
-        served = proxies;
+        currentProxies = proxies;
         new Weir(first, "lb1").reconfigure(config(1, proxies));
         new Weir(second, "lb2").reconfigure(config(2, proxies));
         awaitSync();

@@ -175,9 +175,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // The next line checks all counter changes since the previous packet. One of them comes from the expiry
-            // timer, which found CLIENT's flow idle and lowered the target's count of active flows. ending(TARGET)
-            // expects that change. The SYN itself ends no flow.
+            // The SYN ends no flow. The call ending(TARGET) expects a counter change that the expiry timer has made
+            // since the previous packet: CLIENT's idle flow no longer counts as active.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.schema;
 
-/**
- * The limits of some settings. Weir enforces them when it reads a configuration. {@code weir import} clamps imported
- * values to these limits.
- */
+/** Limits of settings that the configuration parser shares with {@code weir import} and the admin API. */
 public final class SettingLimits {
 
     /** The highest error threshold of a circuit breaker. */
