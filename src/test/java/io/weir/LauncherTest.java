@@ -70,7 +70,8 @@ class LauncherTest {
     }
 
     @Test
-    void the_test_command_prints_output_only_for_classes_that_failed_or_did_not_finish(@TempDir Path tree) throws Exception {
+    void the_test_command_prints_output_only_for_classes_that_failed_or_did_not_finish(@TempDir Path tree)
+            throws Exception {
         String script = """
                 ROOT=$1 TARGET=$1/target
                 . src/launcher/check.sh

@@ -101,9 +101,9 @@ class PeerFlowsTest {
             });
             assertThat(dataplane.flowsOn(1)).isEqualTo(FLOWS / 2);
             assertThat(sent)
-                    .allSatisfy(
-                            flow -> assertThat(withoutAgeAndIdleTime(own.find(flow).stream().toList()))
-                                    .isEqualTo(withoutAgeAndIdleTime(List.of(flow))));
+                    .allSatisfy(flow -> assertThat(withoutAgeAndIdleTime(
+                                    own.find(flow).stream().toList()))
+                            .isEqualTo(withoutAgeAndIdleTime(List.of(flow))));
             assertThat(own.find(flow(FLOWS))).isEmpty();
         }
     }
@@ -129,7 +129,9 @@ class PeerFlowsTest {
 
             assertThat(found.stream().map(PeerFlowsTest::withoutAgeAndIdleTime).toList())
                     .hasSize(800)
-                    .isEqualTo(scanned.stream().map(PeerFlowsTest::withoutAgeAndIdleTime).toList());
+                    .isEqualTo(scanned.stream()
+                            .map(PeerFlowsTest::withoutAgeAndIdleTime)
+                            .toList());
         }
     }
 
@@ -323,7 +325,8 @@ class PeerFlowsTest {
                 flow.totals(),
                 flow.splice(),
                 flow.sniRoute());
-        return new TrackedFlow(withoutAgeAndIdleTime, tracked.proxy(), tracked.target(), tracked.silent(), tracked.source());
+        return new TrackedFlow(
+                withoutAgeAndIdleTime, tracked.proxy(), tracked.target(), tracked.silent(), tracked.source());
     }
 
     /** Creates a flow, which is IPv6 if the number is odd. */

@@ -36,7 +36,8 @@ class NamedAddressesTest {
                 "ten answers without it are remembered         | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2    | 2 | 1",
                 "after eleven it is forgotten                  | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2 | 2 | ''"
             })
-    void recent_dns_answers_determine_which_addresses_of_a_name_are_used(String why, String answers, String used, String former) {
+    void recent_dns_answers_determine_which_addresses_of_a_name_are_used(
+            String why, String answers, String used, String former) {
         NamedAddresses addresses = NamedAddresses.NONE;
         for (String answer : answers.split(", ")) {
             addresses = addresses.after(answer.equals("-") ? List.of() : addresses(answer), answer.startsWith("0 "));

@@ -161,7 +161,9 @@ public final class SettingsKeys {
     private static Drains drains(Keys<Drains> keys) {
         return new Drains(
                 keys.key("default-drain-timeout-ms", "how long a drain waits for a target's connections to end")
-                        .optional(Kind.millis(SettingLimits.MIN_DRAIN_TIMEOUT_MS, Drains.MAX_TIMEOUT_MS), Drains::timeout),
+                        .optional(
+                                Kind.millis(SettingLimits.MIN_DRAIN_TIMEOUT_MS, Drains.MAX_TIMEOUT_MS),
+                                Drains::timeout),
                 keys.key("drain-check-interval-ms", "how often a drain counts the remaining connections")
                         .optional(Kind.millis(100, 60_000), Drains::checkInterval));
     }

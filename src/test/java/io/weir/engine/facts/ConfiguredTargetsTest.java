@@ -45,7 +45,8 @@ class ConfiguredTargetsTest {
                 "web 1 / 2 / 3 / 4   | web 1 / 2 / 4       | 'web 3'",
                 "web 1 / 2 / 3 / 2   | web 1 / 3 / 2       | ''",
             })
-    void a_target_counts_as_removed_if_the_new_configuration_no_longer_contains_it(String before, String after, String left) {
+    void a_target_counts_as_removed_if_the_new_configuration_no_longer_contains_it(
+            String before, String after, String left) {
         Desired earlier = desired(before, new Desired(List.of(), Settings.DEFAULT));
         Desired later = desired(after, earlier);
         Set<ProxyTarget> gone = new HashSet<>(ConfiguredTargets.of(earlier, Observed.NOTHING));

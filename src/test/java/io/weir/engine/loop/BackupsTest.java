@@ -51,7 +51,8 @@ class BackupsTest {
             :failback false                   | -1 -2 +1 -3 -4    | 1
             :failback false                   | d1 d2 u1          | 1
             """)
-    void traffic_moves_between_primary_and_backup_targets_as_their_states_change(String keys, String events, String serving) {
+    void traffic_moves_between_primary_and_backup_targets_as_their_states_change(
+            String keys, String events, String serving) {
         apply(":default-target " + TARGETS + " " + Objects.requireNonNullElse(keys, ""));
         Stream.of(events.split(" ")).forEach(this::happen);
 

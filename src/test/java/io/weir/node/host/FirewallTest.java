@@ -107,8 +107,8 @@ class FirewallTest {
                 "drop   | passes | ct state vmap { new : accept }",
                 "drop   |        | ip saddr 10.0.0.0/8 accept"
             })
-    void weir_does_not_report_forwarding_as_allowed_if_the_firewall_might_block_it(String policy, String result, String rule)
-            throws Exception {
+    void weir_does_not_report_forwarding_as_allowed_if_the_firewall_might_block_it(
+            String policy, String result, String rule) throws Exception {
         NAMESPACES.in(
                 "lb",
                 "nft 'flush ruleset; table inet filter { chain closed { drop; }; chain forward { type filter hook forward priority 0;"
