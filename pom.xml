@@ -179,8 +179,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <!-- Labs wait for about half of their time, so four forks fill two CPUs. Resource names contain the process id. -->
-          <forkCount>4</forkCount>
+          <!-- Labs wait for a third of their time, so three forks almost fill two CPUs. Resource names contain the process id. -->
+          <forkCount>3</forkCount>
           <!-- A fixed order of classes and methods, in which the longest test, PackageTest, begins early. -->
           <runOrder>reversealphabetical</runOrder>
           <reuseForks>true</reuseForks>

@@ -117,7 +117,7 @@ show_progress() {
     while true; do
         # Only poll for input. A read with a timeout can lose a character if it expires while a line arrives.
         if ! read -r -t 0; then
-            sleep 0.5
+            sleep 1
         else
             status=0
             IFS= read -r line || status=$?
