@@ -174,6 +174,12 @@ class SharedFactsTest {
         // The peer lb-1 reports the failure. At the end, lb-1 is killed, and the other nodes use the target again.
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
+        // If a node applied its passing check after the peer's report, the check would already override the report.
+        for (Node node : nodes.subList(1, 3)) {
+            Await.until(
+                    "the node has applied its check",
+                    () -> node.engine.state().checks().own().containsKey(TARGET));
+        }
         healthIs(0, Status.UNHEALTHY, "connection refused");
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
         assertThat(nodes.get(1).why()).isEqualTo("unhealthy: connection refused (seen by lb-1)");
