@@ -99,6 +99,11 @@ final class Firewall {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }
 
+    /** Whether any chain is attached to the hook. */
+    boolean filters(String hook) {
+        return baseChains.stream().anyMatch(chain -> chain.path("hook").asText().equals(hook));
+    }
+
     /** Returns the chain that is certain to drop the packet, such as "inet filter input"; empty if there is none. */
     Optional<String> dropping(FirewallPacket packet) {
         return baseChains.stream()

@@ -13,6 +13,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.node.host.Obstacles.Service;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,14 +30,31 @@ public final class HostObstacles {
     private final Obstacles host = Obstacles.ofThisHost();
     private final Settings settings;
     private final List<Served> proxies;
-    private final Map<Endpoint, String> paths;
+    /** The outgoing interfaces of the targets that {@link #findPaths} has looked up. */
+    private final Map<Endpoint, String> paths = new HashMap<>();
 
     private record Served(Proxy proxy, Set<Endpoint> targets) {}
 
     private HostObstacles(Settings settings, List<Served> proxies) {
         this.settings = settings;
         this.proxies = proxies;
-        this.paths = HostView.ofKernel().paths(targets(services(proxies.stream())));
+    }
+
+    /** Looks up the routes to the targets of some proxies. Each target costs a request to the kernel. */
+    private void findPaths(Predicate<Proxy> needed) {
+        Set<Endpoint> missing = proxies.stream()
+                .filter(served -> needed.test(served.proxy()))
+                .flatMap(served -> served.targets().stream())
+                .filter(target -> !paths.containsKey(target))
+                .collect(Collectors.toSet());
+        paths.putAll(HostView.ofKernel().paths(missing));
+    }
+
+    private List<Finding> ofFirewall(Predicate<String> handlesReplies) {
+        if (host.mayDropReplies()) {
+            findPaths(_ -> true);
+        }
+        return host.of(services(proxies.stream()), paths, handlesReplies);
     }
 
     /** Returns the proxies in NAT mode, for which this host must act as a router. */
@@ -45,8 +63,9 @@ public final class HostObstacles {
     }
 
     private List<Finding> obstacles(Predicate<String> handlesReplies) {
+        findPaths(Proxy::translatesSource);
         return concat(
-                host.of(services(proxies.stream()), paths, handlesReplies),
+                ofFirewall(handlesReplies),
                 checkSources((sources, served) -> sources.of(served.proxy(), served.targets(), handlesReplies)));
     }
 
@@ -56,6 +75,7 @@ public final class HostObstacles {
     }
 
     private List<Finding> risks(Supplier<Optional<Set<IpAddress>>> moving) {
+        findPaths(_ -> true);
         List<Finding> exposed = settings.guards().protectTargets()
                 ? List.of()
                 : host.exposedTargets().of(routed(), paths).stream().toList();
@@ -85,8 +105,7 @@ public final class HostObstacles {
 
     /** Finds firewall and ARP settings that block traffic. Does not report addresses that are not assigned yet. */
     public static List<Finding> ofFirewall(Desired desired) {
-        HostObstacles check = fixed(desired);
-        return check.host.of(services(check.proxies.stream()), check.paths, handlesReplies(desired));
+        return fixed(desired).ofFirewall(handlesReplies(desired));
     }
 
     private static Predicate<String> handlesReplies(Desired desired) {

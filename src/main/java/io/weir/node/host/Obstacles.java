@@ -52,6 +52,11 @@ public final class Obstacles {
         return ExposedTargets.behind(firewall);
     }
 
+    /** Whether the firewall filters forwarded packets. If it does not, {@link #of} needs no paths. */
+    boolean mayDropReplies() {
+        return firewall.filter(rules -> rules.filters("forward")).isPresent();
+    }
+
     /**
      * Returns one problem for each host setting that blocks these services.
      *

@@ -59,6 +59,19 @@ class ObstaclesTest {
     }
 
     @Test
+    void only_a_firewall_with_a_forward_chain_may_drop_replies() throws IOException {
+        Firewall inputOnly =
+                Firewall.parse(CLOSED.replace("\"forward\"", "\"input\"").getBytes(StandardCharsets.UTF_8));
+        Forwarding kernel = new Forwarding(_ -> "", _ -> List.of());
+
+        assertThat(host(Map.of()).mayDropReplies()).isTrue();
+        assertThat(new Obstacles(Optional.of(inputOnly), List.of(), kernel).mayDropReplies())
+                .isFalse();
+        assertThat(new Obstacles(Optional.empty(), List.of(), kernel).mayDropReplies())
+                .isFalse();
+    }
+
+    @Test
     void a_firewall_that_blocks_the_port_of_a_local_target_is_reported() throws IOException {
         assertThat(of(WEB, Endpoint.of("127.0.0.1", 8080), true))
                 .containsExactly(
