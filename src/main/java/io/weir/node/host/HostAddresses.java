@@ -9,6 +9,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -76,11 +77,13 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     }
 
     public Set<IpAddress.Family> remoteFamilies(Collection<Endpoint> targets) {
-        return Stream.of(IpAddress.Family.values())
-                .filter(family -> targets.stream()
-                        .map(Endpoint::address)
-                        .anyMatch(address -> address.family() == family && !has(address)))
-                .collect(Collectors.toSet());
+        Set<IpAddress.Family> families = EnumSet.noneOf(IpAddress.Family.class);
+        for (Endpoint target : targets) {
+            if (!families.contains(target.address().family()) && !has(target.address())) {
+                families.add(target.address().family());
+            }
+        }
+        return families;
     }
 
     /**
