@@ -34,6 +34,7 @@ public record RouteTable(List<Route> routes) {
                         new SniRouteRoutes(node).routes(),
                         new InterfaceRoutes(node).routes(),
                         new TargetRoutes(node).routes(),
+                        new PoolRoutes(node).routes(),
                         new ProbeRoutes(node).routes(),
                         new ConnectionRoutes(node).routes(),
                         new DiagnosisRoutes(node, events).routes(),

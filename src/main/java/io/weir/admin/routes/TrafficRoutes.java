@@ -11,7 +11,6 @@ import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.Distribution;
-import io.weir.stats.FailureCount;
 import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.time.Duration;
@@ -98,13 +97,15 @@ public final class TrafficRoutes {
     public record FailureView(
             String proxyName, Optional<String> targetId, String failure, long connections, String meaning) {
 
-        static FailureView of(FailureCount count, Diagnosis diagnosis) {
-            return new FailureView(
-                    count.proxy(),
-                    count.target().map(Endpoint::toString),
-                    count.failure().text(),
-                    count.connections(),
-                    diagnosis.meaning(count.failure(), Optional.of(count.proxy())));
+        static List<FailureView> all(Diagnosis diagnosis) {
+            return diagnosis.failureCounts().stream()
+                    .map(count -> new FailureView(
+                            count.proxy(),
+                            count.target().map(Endpoint::toString),
+                            count.failure().text(),
+                            count.connections(),
+                            diagnosis.meaning(count.failure(), Optional.of(count.proxy()))))
+                    .toList();
         }
     }
 
@@ -176,9 +177,7 @@ public final class TrafficRoutes {
                                 traffic.opened().getOrDefault(target, 0L),
                                 view(byProxy.getOrDefault(target, Traffic.NONE))))
                         .toList(),
-                node.diagnosis().failureCounts().stream()
-                        .map(count -> FailureView.of(count, node.diagnosis()))
-                        .toList(),
+                FailureView.all(node.diagnosis()),
                 new TreeMap<>(stats.tables()),
                 stats.lostEvents(),
                 proxyTotals(traffic.opened(), byProxy),

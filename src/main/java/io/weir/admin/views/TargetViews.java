@@ -5,27 +5,18 @@ import io.weir.admin.ManagedNode;
 import io.weir.api.CircuitReport;
 import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
-import io.weir.engine.BackupMarks;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.Downtime;
 import io.weir.engine.DrainStatus;
 import io.weir.engine.GroupName;
 import io.weir.engine.Snapshot.ProxyStatus;
-import io.weir.engine.Snapshot.RouteStatus;
-import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
-import io.weir.model.ControlPlane.Algorithm;
-import io.weir.model.Endpoint;
-import io.weir.model.Group;
+import io.weir.model.MappedList;
 import io.weir.model.NodeId;
-import io.weir.model.Plural;
-import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
 import io.weir.model.SourceRoute.Source;
-import io.weir.model.TargetOptions;
 import io.weir.model.TargetSource;
 import io.weir.policy.Cause;
-import io.weir.policy.Exclusion;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.Weights;
 import io.weir.probe.CheckResult;
@@ -213,118 +204,52 @@ public final class TargetViews {
 
     /** @param health the health of all targets of the node, not only those of this proxy */
     public static HealthView health(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {
-        List<TargetStatus> targets = proxy.allTargets().toList();
+        List<TargetHealthView> targets = new ArrayList<>();
+        for (PoolStatus pool : PoolStatus.of(proxy, node)) {
+            pool.targets().forEach(target -> targets.add(view(pool, target, health)));
+        }
         return new HealthView(
                 proxy.proxy().name(),
-                new Rows(proxy, health, node).all(),
-                targets.stream().map(target -> target.target().weight()).toList(),
-                targets.stream().map(TargetStatus::weight).toList());
+                targets,
+                MappedList.of(targets, TargetHealthView::originalWeight),
+                MappedList.of(targets, TargetHealthView::effectiveWeight));
     }
 
-    private record Rows(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {
-        List<TargetHealthView> all() {
-            String name = proxy.proxy().name();
-            List<TargetHealthView> views = new ArrayList<>();
-            proxy.targets()
-                    .forEach(target -> views.add(view(
-                            new GroupName(name, Optional.empty()),
-                            proxy.proxy().defaultGroup(),
-                            proxy.targets(),
-                            target)));
-            for (RouteStatus route : proxy.routes()) {
-                GroupName group = new GroupName(name, Optional.of(route.route().source()));
-                route.targets()
-                        .forEach(target -> views.add(view(group, route.route().group(), route.targets(), target)));
-            }
-            for (SniRouteStatus route : proxy.sniRoutes()) {
-                GroupName group = GroupName.of(name, route.route());
-                route.targets()
-                        .forEach(target -> views.add(view(group, route.route().group(), route.targets(), target)));
-            }
-            return views;
-        }
-
-        private TargetHealthView view(GroupName name, Group group, List<TargetStatus> all, TargetStatus status) {
-            boolean isBackup = BackupMarks.isBackup(group, all, status);
-            Optional<TargetHealth> known =
-                    status.endpoint().map(endpoint -> health.get(new ProxyTarget(name.proxy(), endpoint)));
-            Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
-            TargetOptions options = group.options(status.target());
-            ReasonKind kind = kind(status.reason());
-            Optional<Integer> limit =
-                    Optional.of(node.load().limit(status.index())).filter(most -> most > 0);
-            Optional<Integer> open = limit.map(_ -> node.load().open(status.index()));
-            Downtime downtime =
-                    known.map(TargetHealth::target).map(node.downtime()).orElse(Downtime.NONE);
-            return new TargetHealthView(
-                    status.endpoint()
-                            .map(Endpoint::toString)
-                            .orElse(status.target().destination().text()),
-                    status.target().destination().text(),
-                    options.name(),
-                    name.route().map(Source::text),
-                    name.serverName(),
-                    known.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
-                    known.flatMap(TargetHealth::forced),
-                    known.map(TargetHealth::error).orElse(""),
-                    known.flatMap(TargetHealth::since).map(TargetViews::millisSince),
-                    known.flatMap(TargetHealth::checks).isPresent(),
-                    names(checkers, NodeId::name),
-                    names(checkers, node.cluster()::nameOf),
-                    status.target().weight(),
-                    status.weight(),
-                    status.endpoint()
-                                    .flatMap(endpoint -> node.rebalances().steering(name, endpoint))
-                                    .orElseGet(() -> reason(status, kind, isBackup))
-                            + open.map(count -> "; " + load(count, limit.orElseThrow()))
-                                    .orElse(""),
-                    kind,
-                    cause(status.reason()),
-                    isBackup,
-                    open,
-                    limit,
-                    TargetSource.of(status.target().destination()).isPresent(),
-                    known.flatMap(TargetHealth::checks).flatMap(Standing::last).flatMap(TargetViews::durationMs),
-                    downtime.isDown(),
-                    downtime.totalMs(),
-                    downtime.lastChangeMs());
-        }
-
-        private ReasonKind kind(Weights.Reason reason) {
-            return switch (reason) {
-                case Weights.Reason.Configured _ -> isRoundRobin() ? ReasonKind.ROUND_ROBIN : ReasonKind.CONFIGURED;
-                case Weights.Reason.FewestConnections _ -> ReasonKind.LEAST_CONNECTIONS;
-                case Weights.Reason.Redistributed _ -> ReasonKind.REDISTRIBUTED;
-                case Weights.Reason.Excluded out -> out.isLast() ? ReasonKind.NO_TARGET_LEFT : ReasonKind.EXCLUDED;
-                case Weights.Reason.AllFailed _ -> ReasonKind.ALL_FAILED;
-                case Weights.Reason.HalfOpen _ -> ReasonKind.HALF_OPEN;
-                case Weights.Reason.Recovering _ -> ReasonKind.RECOVERING;
-            };
-        }
-
-        private boolean isRoundRobin() {
-
-            return !proxy.proxy().sessionPersistence()
-                    && proxy.proxy().algorithm(node.settings()) == Algorithm.ROUND_ROBIN;
-        }
-
-        private String reason(TargetStatus status, ReasonKind kind, boolean isBackup) {
-            List<String> parts = new ArrayList<>();
-            parts.add(
-                    kind == ReasonKind.ROUND_ROBIN
-                            ? "round robin"
-                            : status.reason().text());
-            if (!(status.reason() instanceof Weights.Reason.Excluded excluded)) {
-                if (isBackup) {
-                    parts.addFirst("backup, serving");
-                }
-            } else if (proxy.proxy().option(ProxyOption.STORED_PERSISTENCE).isPresent()
-                    && !excluded.isLast()
-                    && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).contains(excluded.exclusion())) {
-                parts.add("keeps its stored clients");
-            }
-            return String.join("; ", parts);
-        }
+    private static TargetHealthView view(PoolStatus pool, TargetStatus status, Map<ProxyTarget, TargetHealth> health) {
+        ManagedNode node = pool.node();
+        GroupName name = pool.name();
+        Optional<TargetHealth> known =
+                status.endpoint().map(endpoint -> health.get(new ProxyTarget(name.proxy(), endpoint)));
+        Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
+        int limit = node.load().limit(status.index());
+        int open = limit > 0 ? node.load().open(status.index()) : 0;
+        Downtime downtime = known.map(TargetHealth::target).map(node.downtime()).orElse(Downtime.NONE);
+        return new TargetHealthView(
+                PoolStatus.id(status),
+                status.target().destination().text(),
+                pool.group().options(status.target()).name(),
+                name.route().map(Source::text),
+                name.serverName(),
+                known.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
+                known.flatMap(TargetHealth::forced),
+                known.map(TargetHealth::error).orElse(""),
+                known.flatMap(TargetHealth::since).map(TargetViews::millisSince),
+                known.flatMap(TargetHealth::checks).isPresent(),
+                names(checkers, NodeId::name),
+                names(checkers, node.cluster()::nameOf),
+                status.target().weight(),
+                status.weight(),
+                pool.reason(status, open, limit),
+                pool.kind(status.reason()),
+                cause(status.reason()),
+                pool.isBackup(status),
+                limit > 0 ? Optional.of(open) : Optional.empty(),
+                limit > 0 ? Optional.of(limit) : Optional.empty(),
+                TargetSource.of(status.target().destination()).isPresent(),
+                known.flatMap(TargetHealth::checks).flatMap(Standing::last).flatMap(TargetViews::durationMs),
+                downtime.isDown(),
+                downtime.totalMs(),
+                downtime.lastChangeMs());
     }
 
     private static Optional<Double> durationMs(CheckResult result) {
@@ -334,10 +259,6 @@ public final class TargetViews {
             case CheckResult.NotMade _ -> Optional.empty();
         };
         return duration.map(time -> TimeUnit.MICROSECONDS.convert(time) / 1e3);
-    }
-
-    private static String load(int open, int limit) {
-        return (open >= limit ? "full: " : "") + open + " of " + Plural.of(limit, "connection");
     }
 
     private static Optional<Cause> cause(Weights.Reason reason) {

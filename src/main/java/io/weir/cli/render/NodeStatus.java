@@ -1,72 +1,54 @@
 package io.weir.cli.render;
 
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.routes.PoolRoutes.PoolsView;
 import io.weir.admin.routes.StatusRoutes.OutageView;
 import io.weir.admin.routes.StatusRoutes.StatusView;
 import io.weir.admin.routes.StatusRoutes.VipView;
 import io.weir.admin.views.ClusterViews.ClusterView;
-import io.weir.admin.views.TargetViews.CircuitView;
+import io.weir.admin.views.PoolViews.PoolTargetView;
+import io.weir.admin.views.PoolViews.PoolView;
 import io.weir.admin.views.TargetViews.DrainView;
-import io.weir.admin.views.TargetViews.TargetHealthView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
-import io.weir.engine.CircuitStatus;
 import io.weir.engine.DrainStatus;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/**
- * The output of {@code weir status} for a running node.
- *
- * @param circuits the circuits that are not closed
- */
-public record NodeStatus(
-        String url,
-        StatusView node,
-        List<TargetRow> rows,
-        TrafficCounters traffic,
-        List<CircuitView> circuits,
-        List<DrainView> drains,
-        ClusterView peers) {
+/** The output of {@code weir status} for a running node. */
+public record NodeStatus(String url, StatusView node, PoolsView summary, List<DrainView> drains, ClusterView peers) {
 
     public static NodeStatus of(NodeClient node) {
-        Supplier<List<TargetRow>> health = node.getAsync("health", TargetRow::parse);
-        Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
-        Supplier<List<CircuitView>> circuits = node.getAsync(
-                "circuits", matching(CircuitView.class, circuit -> circuit.state() != CircuitStatus.State.CLOSED));
-        Supplier<List<DrainView>> drains = node.getAsync(
-                "drains", matching(DrainView.class, drain -> drain.status() != DrainStatus.State.CANCELLED));
+        Supplier<PoolsView> summary = PoolSummary.request(node);
+        Supplier<List<DrainView>> drains = node.getAsync("drains", NodeStatus::uncancelledDrains);
         Supplier<ClusterView> peers =
                 node.getAsync("cluster/status", parser -> ViewReader.parse(parser, ClusterView.class));
         return new NodeStatus(
                 node.address().url().toString(),
                 ViewReader.read(node.get("status"), StatusView.class),
-                health.get(),
-                traffic.get(),
-                circuits.get(),
+                summary.get(),
                 drains.get(),
                 peers.get());
     }
 
-    private static <T extends Record> CliJson.Parsing<List<T>> matching(Class<T> view, Predicate<T> wanted) {
-        return parser -> {
-            List<T> found = new ArrayList<>();
-            ViewReader.forEach(parser, view, element -> {
-                if (wanted.test(element)) {
-                    found.add(element);
-                }
-            });
-            return found;
-        };
+    private static List<DrainView> uncancelledDrains(JsonParser parser) throws IOException {
+        List<DrainView> found = new ArrayList<>();
+        ViewReader.forEach(parser, DrainView.class, drain -> {
+            if (drain.status() != DrainStatus.State.CANCELLED) {
+                found.add(drain);
+            }
+        });
+        return found;
     }
 
     /** Returns a note if the node uses VRRP but is not a master. The note explains why the node has no traffic. */
@@ -155,19 +137,26 @@ public record NodeStatus(
 
     private void printPools(PrintWriter out) {
         out.println();
-        TargetRow.print(rows, out, List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"), this::cells);
+        PoolTables tables = new PoolTables(List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"));
+        for (PoolView pool : summary.pools()) {
+            tables.add(
+                    PoolTables.title(pool.proxyName(), pool.source(), pool.sniHostname()),
+                    pool.targets(),
+                    NodeStatus::cells);
+        }
+        tables.print(out);
         new Table("FAILED CONNECTIONS OF", "TARGET", "WHY", "CONNECTIONS")
                 .rows(
-                        traffic.failures(),
+                        summary.failures(),
                         row -> List.of(row.proxyName(), row.targetId().orElse("-"), row.failure(), row.connections()))
                 .printSection(out);
-        if (!traffic.failures().isEmpty()) {
+        if (!summary.failures().isEmpty()) {
             out.println("these are totals since the last reboot or 'weir detach'");
             out.println("'weir connections --failed' lists the latest, and explains each reason");
         }
         new Table("CIRCUIT OF", "PROXY", "STATE", "SINCE", "WHY")
                 .rows(
-                        circuits,
+                        summary.circuits(),
                         row -> List.of(
                                 row.targetId(),
                                 row.proxyName(),
@@ -181,16 +170,15 @@ public record NodeStatus(
         }
     }
 
-    private List<?> cells(TargetRow row) {
-        TargetHealthView target = row.health();
-        return List.of(
-                target.originalWeight(),
-                target.effectiveWeight(),
-                traffic.of(row.key())
-                        .map(counters -> String.valueOf(counters.volume().active()))
-                        .orElse("-"),
-                target.forced().map(up -> up ? "forced up" : "forced down").orElse(TextFormat.word(target.status())),
-                target.reason());
+    private static Object[] cells(PoolTargetView target) {
+        return new Object[] {
+            PoolTables.label(target.targetId(), target.name(), target.foundIn()),
+            target.originalWeight(),
+            target.effectiveWeight(),
+            target.active().isPresent() ? target.active().get() : "-",
+            target.forced().map(up -> up ? "forced up" : "forced down").orElse(TextFormat.word(target.status())),
+            target.reason()
+        };
     }
 
     private void printAddresses(PrintWriter out) {

@@ -66,9 +66,15 @@ public final class Table {
             available -= width(column) + GAP;
         }
         Table wrapped = new Table(rows.getFirst());
-        for (String[] row : rows.subList(1, rows.size())) {
+        int width = Math.max(MIN_TEXT_WIDTH, available);
+        for (int index = 1; index < rows.size(); index++) {
+            String[] row = rows.get(index);
+            if (row[last].length() <= width && !row[last].startsWith(" ") && !row[last].endsWith(" ")) {
+                wrapped.rows.add(row);
+                continue;
+            }
             String[] cells = row.clone();
-            for (String part : wrap(row[last], Math.max(MIN_TEXT_WIDTH, available))) {
+            for (String part : wrap(row[last], width)) {
                 cells[last] = part;
                 wrapped.rows.add(cells.clone());
                 Arrays.fill(cells, "");
@@ -79,9 +85,6 @@ public final class Table {
 
     /** Wraps text at spaces. A word that is longer than a line is not split. */
     private static List<String> wrap(String text, int width) {
-        if (text.length() <= width && !text.startsWith(" ") && !text.endsWith(" ")) {
-            return List.of(text);
-        }
         List<String> lines = new ArrayList<>();
         StringBuilder line = new StringBuilder();
         for (String word : text.split(" ")) {

@@ -16,8 +16,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** One target of a proxy or route, with its health. */
 public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health) {
@@ -102,38 +102,27 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
      */
     public static void print(
             List<TargetRow> rows, PrintWriter out, List<String> headings, Function<TargetRow, List<?>> cells) {
-        Map<String, Table> tables = new LinkedHashMap<>();
-        String[] heading =
-                Stream.concat(Stream.of("  TARGET"), headings.stream()).toArray(String[]::new);
-        for (TargetRow row : rows) {
+        PoolTables tables = new PoolTables(headings);
+        byPool(rows).forEach((title, pool) -> tables.add(title, pool, row -> {
             List<Object> line = new ArrayList<>(cells.apply(row));
-            line.addFirst(row.label());
-            tables.computeIfAbsent(row.group(), _ -> new Table(heading)).row(line.toArray());
+            line.addFirst(PoolTables.label(row.health.targetId(), row.health.name(), row.foundIn()));
+            return line.toArray();
+        }));
+        tables.print(out);
+    }
+
+    /** Groups rows by the title of their pool, and keeps their order. */
+    static Map<String, List<TargetRow>> byPool(List<TargetRow> rows) {
+        Map<String, List<TargetRow>> pools = new LinkedHashMap<>();
+        for (TargetRow row : rows) {
+            String title = PoolTables.title(row.proxyName, row.health.source(), row.health.sniHostname());
+            pools.computeIfAbsent(title, _ -> new ArrayList<>()).add(row);
         }
-        // Print all tables at once, because each println is a system call.
-        StringBuilder text = new StringBuilder();
-        tables.forEach((group, table) -> {
-            text.append(text.isEmpty() ? "" : "\n").append(group).append('\n');
-            table.wrappedLines().forEach(line -> text.append(line).append('\n'));
-        });
-        out.print(text);
-        out.flush();
+        return pools;
     }
 
-    private String label() {
-        return "  " + health.targetId()
-                + health.name().map(name -> " " + name).orElse("")
-                + TargetSource.parse(health.destination())
-                        .filter(source -> !source.text().equals(health.targetId()))
-                        .map(source -> " from " + source.text())
-                        .orElse("");
-    }
-
-    private String group() {
-        return proxyName
-                + health.sniHostname()
-                        .map(name -> ", server name " + name)
-                        .or(() -> health.source().map(source -> ", clients from " + source))
-                        .orElse("");
+    /** Returns where a discovered target was found; empty for other targets. */
+    Optional<String> foundIn() {
+        return TargetSource.parse(health.destination()).map(TargetSource::text);
     }
 }

@@ -120,6 +120,7 @@ class ContractTest {
                 new Call("GET", api + "drains/{target}", api + "drains/10.0.0.1:8080", "", 200),
                 new Call("DELETE", api + "drains/{target}", api + "drains/10.0.0.1:8080", "", 200),
                 new Call("POST", api + "circuits/{target}/open", api + "circuits/10.0.0.2:8080/open", "", 200),
+                new Call("GET", api + "pools", api + "pools", "", 200),
                 new Call("GET", api + "circuits", api + "circuits", "", 200),
                 new Call("POST", api + "circuits/{target}/close", api + "circuits/10.0.0.2:8080/close", "", 200),
                 new Call("POST", api + "circuits/{target}/reset", api + "circuits/10.0.0.2:8080/reset", "", 200),

@@ -87,6 +87,19 @@ class TargetsTest {
     }
 
     @Test
+    void the_summary_lists_each_pool_and_only_the_circuits_that_are_not_closed() {
+        assertThat(Rig.json(rig.get("/api/v1/pools")).path("circuits")).isEmpty();
+        rig.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty());
+
+        JsonNode summary = Rig.json(rig.get("/api/v1/pools"));
+
+        assertThat(summary.path("circuits").findValuesAsText("target-id")).containsExactly("10.0.0.1:8080");
+        assertThat(summary.path("pools").findValuesAsText("effective-weight")).containsExactly("0", "100", "100");
+        assertThat(summary.at("/pools/1/source").asText()).isEqualTo("192.168.0.0/16");
+        assertThat(summary.at("/pools/1/targets/0/target-id").asText()).isEqualTo("10.0.0.3:8080");
+    }
+
+    @Test
     void the_health_view_lists_the_peers_that_check_a_target() {
         rig.elsewhere.put(
                 new ProxyTarget("web", Endpoint.parse("10.0.0.1:8080")),

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.admin.routes.TrafficRoutes.TargetTrafficView;
 import io.weir.admin.routes.TrafficRoutes.VolumeView;
+import io.weir.admin.views.PoolViews.PoolTargetView;
 import io.weir.admin.views.TargetViews.CircuitView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
 import java.lang.reflect.ParameterizedType;
@@ -25,7 +26,14 @@ class RowSerializerTest {
     private final Random random = new Random(1);
 
     @ParameterizedTest
-    @ValueSource(classes = {TargetHealthView.class, CircuitView.class, TargetTrafficView.class, VolumeView.class})
+    @ValueSource(
+            classes = {
+                TargetHealthView.class,
+                PoolTargetView.class,
+                CircuitView.class,
+                TargetTrafficView.class,
+                VolumeView.class
+            })
     void the_row_serializer_and_the_default_serializer_produce_identical_json(Class<?> view) throws Exception {
         ObjectMapper reflective = ViewJson.mapper(new JsonFactory())
                 .disable(MapperFeature.USE_ANNOTATIONS)

@@ -4,15 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
 import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.render.Table;
 import io.weir.engine.DataplaneException;
+import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
 import io.weir.stats.DataPathCounts.Failures;
 import io.weir.stats.DataPathCounts.Place;
 import io.weir.stats.Failure;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -73,6 +80,45 @@ class StatusCommandsTest extends NodeCommandFixture {
                         "FAILED CONNECTIONS OF  TARGET  WHY     CONNECTIONS",
                         "web                    -       denied            4",
                         "these are totals since the last reboot or 'weir detach'");
+    }
+
+    @Test
+    void status_prints_the_same_tables_for_an_older_node_without_the_summary_of_pools() throws IOException {
+        rig.routeByName();
+        count();
+        ProxyStatus web = rig.operations.status().proxies().getFirst();
+        rig.limits.put(web.targets().getLast().index(), 20);
+        rig.counted.failures.add(new Failures(new Place(web.number(), 0), Failure.DENIED, 4));
+        rig.operations.health().force("web", FIRST, false);
+        rig.operations.circuits().open(Optional.of("web"), Endpoint.parse("10.0.0.3:8080"));
+        String expected = statusWithoutTimes();
+        HttpServer older = HttpServer.create(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::answerAsOlderNode);
+        older.start();
+        try {
+            services.environment.put(
+                    "WEIR_URL", "http://127.0.0.1:" + older.getAddress().getPort());
+
+            assertThat(statusWithoutTimes())
+                    .isEqualTo(expected)
+                    .contains("0 of 20", "forced down", "server name", "FAILED CONNECTIONS", "CIRCUIT OF");
+        } finally {
+            older.stop(0);
+        }
+    }
+
+    private void answerAsOlderNode(HttpExchange exchange) throws IOException {
+        HttpResponse<String> response =
+                rig.get(exchange.getRequestURI().getPath().replace("/pools", "/unknown"));
+        exchange.sendResponseHeaders(response.statusCode(), 0);
+        try (OutputStream body = exchange.getResponseBody()) {
+            body.write(response.body().getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    private String statusWithoutTimes() {
+        assertThat(run("status")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        return out.toString().replaceFirst(".*\n", "").replaceAll("\\d+ s +", "");
     }
 
     @Test

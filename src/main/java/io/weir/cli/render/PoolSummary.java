@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.render;
+
+import com.fasterxml.jackson.core.JsonParser;
+import io.weir.admin.routes.PoolRoutes.PoolsView;
+import io.weir.admin.views.PoolViews.PoolTargetView;
+import io.weir.admin.views.PoolViews.PoolView;
+import io.weir.admin.views.TargetViews.CircuitView;
+import io.weir.admin.views.TargetViews.TargetHealthView;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
+import io.weir.cli.client.NodeClient;
+import io.weir.engine.CircuitStatus;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Requests {@code GET pools}. An older node refuses that path, so the summary is then built from other responses. */
+final class PoolSummary {
+
+    private PoolSummary() {}
+
+    /** Sends the request without waiting. The supplier waits for the result. */
+    static Supplier<PoolsView> request(NodeClient node) {
+        Supplier<PoolsView> pools = node.getAsync("pools", parser -> ViewReader.parse(parser, PoolsView.class));
+        return () -> {
+            try {
+                return pools.get();
+            } catch (CommandFailure refused) {
+                if (refused.exitCode() != ExitCode.FAILED) {
+                    throw refused;
+                }
+                return ofOlderNode(node);
+            }
+        };
+    }
+
+    private static PoolsView ofOlderNode(NodeClient node) {
+        Supplier<List<TargetRow>> health = node.getAsync("health", TargetRow::parse);
+        Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
+        Supplier<List<CircuitView>> circuits = node.getAsync("circuits", PoolSummary::unclosedCircuits);
+        List<PoolView> pools = new ArrayList<>();
+        for (List<TargetRow> rows : TargetRow.byPool(health.get()).values()) {
+            TargetRow first = rows.getFirst();
+            pools.add(new PoolView(
+                    first.proxyName(),
+                    first.health().source(),
+                    first.health().sniHostname(),
+                    rows.stream().map(row -> summary(row, traffic.get())).toList()));
+        }
+        return new PoolsView(pools, traffic.get().failures(), circuits.get());
+    }
+
+    private static PoolTargetView summary(TargetRow row, TrafficCounters traffic) {
+        TargetHealthView target = row.health();
+        return new PoolTargetView(
+                target.targetId(),
+                target.name(),
+                row.foundIn(),
+                target.status(),
+                target.forced(),
+                target.originalWeight(),
+                target.effectiveWeight(),
+                traffic.of(row.key()).map(counters -> counters.volume().active()),
+                target.reason());
+    }
+
+    private static List<CircuitView> unclosedCircuits(JsonParser parser) throws IOException {
+        List<CircuitView> found = new ArrayList<>();
+        ViewReader.forEach(parser, CircuitView.class, circuit -> {
+            if (circuit.state() != CircuitStatus.State.CLOSED) {
+                found.add(circuit);
+            }
+        });
+        return found;
+    }
+}
