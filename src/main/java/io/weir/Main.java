@@ -21,6 +21,8 @@ public final class Main {
         // Setting this property speeds up the start. Otherwise Jetty starts the JMX server, only to find out how many
         // bytes an object reference takes.
         System.setProperty("org.eclipse.jetty.util.referencesPerCacheLine", "16");
+        // Otherwise picocli opens every jar on the class path in search of Groovy.
+        System.setProperty("picocli.disable.closures", "true");
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         int exitCode = new Cli(new LocalServices(), out, err).run(arguments);
