@@ -3,6 +3,7 @@ package io.weir.cli.setup;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.config.setup.Network;
+import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.KernelFile;
 import io.weir.linux.files.OwnFiles;
@@ -30,6 +31,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.slf4j.LoggerFactory;
 
 /** This host's network and files, for {@code weir setup}. */
 public final class SetupHost implements Network {
@@ -98,8 +100,16 @@ public final class SetupHost implements Network {
                 LockSupport.parkNanos(NEIGHBOUR_TIMEOUT.toNanos() / 30);
             }
             return true;
-        } catch (KernelException notRoot) {
-            // Only root can probe a neighbour, but other users may run "weir setup --dry-run" too.
+        } catch (KernelException failed) {
+            // EPERM is expected: only root can probe a neighbour, but other users may run "weir setup --dry-run" too.
+            if (failed.errno() != Errno.EPERM) {
+                LoggerFactory.getLogger(SetupHost.class)
+                        .warn(
+                                "cannot check whether another host on {} has {}, so check that yourself: {}",
+                                interfaceName,
+                                address,
+                                failed.getMessage());
+            }
             return false;
         }
     }

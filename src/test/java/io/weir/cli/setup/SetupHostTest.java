@@ -3,7 +3,11 @@ package io.weir.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.weir.cli.CommandFailure;
+import io.weir.model.IpAddress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,6 +17,7 @@ import java.nio.file.attribute.UserPrincipal;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 class SetupHostTest {
 
@@ -63,6 +68,25 @@ class SetupHostTest {
         Path other = Files.setOwner(Files.createDirectory(etc.resolve("weir")), bird);
         assertThatThrownBy(() -> SetupHost.writeShared(other.resolve("weir.edn"), "new"))
                 .hasMessageContaining("belongs to the user bird");
+    }
+
+    @Test
+    @Tag("lab") // needs root, because other users may not probe at all
+    void a_failed_address_probe_is_logged_as_a_warning() {
+        Logger logger = (Logger) LoggerFactory.getLogger(SetupHost.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            assertThat(new SetupHost().isAnswered(IpAddress.parse("192.0.2.7"), "unplugged0"))
+                    .isFalse();
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertThat(log.list)
+                .singleElement()
+                .asString()
+                .startsWith("[WARN] cannot check whether another host on unplugged0 has 192.0.2.7");
     }
 
     @Test
