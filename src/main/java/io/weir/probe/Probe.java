@@ -46,9 +46,9 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy of this check that remembers the proxy. The copy connects to the target in the same way as the
-     * proxy's traffic; see {@link #way}. It sends the proxy's PROXY protocol header. With direct server return, it
-     * connects to the VIP.
+     * Returns a copy of this health check that reaches the target in the same way as the given proxy's clients do; see
+     * {@link #way}. If the proxy sends a PROXY protocol header, the check sends one too. If the proxy uses direct
+     * server return, the check connects to the VIP.
      *
      * <p>This applies only if the check uses a port that the proxy forwards to. A check on any other port probably
      * tests a different service, so it makes a plain connection to the target's address.

@@ -120,9 +120,8 @@ class ImportTest extends ImportFixture {
         assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
     }
 
-    /** A warning about a line of an included file names that file. */
     @Test
-    void included_files_are_imported_in_order() throws Exception {
+    void included_files_are_imported_in_order_and_warnings_name_the_included_file() throws Exception {
         Files.createDirectory(directory.resolve("parts"));
         Files.writeString(directory.resolve("parts/b.conf"), "deny all;\nlimit_conn z 1;");
         Files.writeString(directory.resolve("parts/a.conf"), "allow 10.0.0.0/8;");
