@@ -275,6 +275,9 @@ public final class ConfigFile {
         Map<String, String> hosts = new TreeMap<>();
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
+            if (proxy.hosts().findAny().isEmpty()) {
+                continue;
+            }
             String path = Paths.item("proxies", i);
             addHosts(Paths.key(path, "default-target"), proxy.defaultGroup(), hosts);
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {

@@ -53,6 +53,9 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
      *     key is replaced, and all other notes are kept
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
+        if (!(elements instanceof AnnotatedList) && note.equals(none)) {
+            return List.copyOf(elements);
+        }
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
         Map<Object, Object> notes = new HashMap<>(elements instanceof AnnotatedList<T> other ? other.notes : Map.of());
         notes.put(none, note);

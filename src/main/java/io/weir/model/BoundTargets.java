@@ -31,9 +31,14 @@ public final class BoundTargets {
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));
-        proxies.forEach(proxy -> caught.addAll(proxy.listen().interfaces()));
+        if (settings.replyInterfaces().isPresent()) {
+            proxies.forEach(proxy -> caught.addAll(proxy.listen().interfaces()));
+        }
         Map<Endpoint, Endpoint> first = new HashMap<>();
         for (int i = 0; i < proxies.size(); i++) {
+            if (!proxies.get(i).hasTarget(BoundTargets::hasZone)) {
+                continue;
+            }
             Stream<Endpoint> bound = proxies.get(i)
                     .fixedEndpoints()
                     .filter(target -> target.zone().isPresent());
@@ -48,5 +53,10 @@ public final class BoundTargets {
                 }
             }
         }
+    }
+
+    private static boolean hasZone(Target target) {
+        return target.destination() instanceof Destination.Fixed fixed
+                && fixed.endpoint().zone().isPresent();
     }
 }

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** The weighted targets of a proxy or a route: 1 to 1,024 targets, in configuration order. */
@@ -65,6 +66,15 @@ public record Group(List<Target> targets) {
         Map<Destination, TargetOptions> kept = new HashMap<>(options());
         kept.keySet().retainAll(others.stream().map(Target::destination).collect(Collectors.toSet()));
         return new Group(others, kept).withOptional(optional());
+    }
+
+    boolean hasTarget(Predicate<Target> test) {
+        for (int i = 0; i < targets.size(); i++) {
+            if (test.test(targets.get(i))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

@@ -1,9 +1,10 @@
 package io.weir.model;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
  * Estimates how much heap a node needs. The node must be able to run a configuration, reload a completely different one
@@ -82,15 +83,22 @@ public final class HeapNeed {
     }
 
     public static long of(Proxy proxy, Settings settings) {
-        long endpoints = proxy.targets().map(Target::destination).distinct().count();
-        return proxy.listen().listeners() * LISTENER
-                + proxy.groups().mapToLong(HeapNeed::written).sum()
-                + endpoints * proxyTarget(proxy.isChecked(settings))
-                + PREFIX
-                        * Stream.of(ProxyOption.ALLOW, ProxyOption.DENY)
-                                .flatMap(option -> proxy.option(option).stream())
-                                .mapToLong(list -> list.all().size())
-                                .sum();
+        Set<Destination> destinations = new HashSet<>();
+        long bytes = proxy.listen().listeners() * LISTENER;
+        for (Group group : proxy.groups().toList()) {
+            bytes += written(group);
+            for (Target target : group.targets()) {
+                destinations.add(target.destination());
+            }
+        }
+        return bytes
+                + destinations.size() * proxyTarget(proxy.isChecked(settings))
+                + prefixes(proxy.option(ProxyOption.ALLOW))
+                + prefixes(proxy.option(ProxyOption.DENY));
+    }
+
+    private static long prefixes(Optional<Prefixes> list) {
+        return list.isPresent() ? PREFIX * list.get().all().size() : 0;
     }
 
     /** Returns an upper bound for the heap bytes that one target group adds. */

@@ -16,8 +16,6 @@ import java.util.regex.Pattern;
  */
 public record IpAddress(Family family, long high, long low) implements Comparable<IpAddress> {
 
-    private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
-    private static final Pattern DOTTED_QUAD = Pattern.compile(OCTET + "(?:\\." + OCTET + "){3}");
     private static final Pattern HEX_GROUPS = Pattern.compile("[0-9A-Fa-f:.]+");
 
     public enum Family {
@@ -47,9 +45,11 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
      * @throws IllegalArgumentException if the text is not an IP address, or if it is an IPv4-mapped IPv6 address
      */
     public static IpAddress parse(String text) {
-        boolean colons = text.indexOf(':') >= 0;
-        if (colons ? !HEX_GROUPS.matcher(text).matches() : !isDottedQuad(text)) {
-            throw new IllegalArgumentException("'" + text + "' is no IP address");
+        if (text.indexOf(':') < 0) {
+            return parseDottedQuad(text);
+        }
+        if (!HEX_GROUPS.matcher(text).matches()) {
+            throw noAddress(text);
         }
         IpAddress address;
         try {
@@ -57,7 +57,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         } catch (IllegalArgumentException notLiteral) {
             throw new IllegalArgumentException("'" + text + "' is no IP address", notLiteral);
         }
-        if (colons && address.family == Family.V4) {
+        if (address.family == Family.V4) {
             // Refuse ::ffff:a.b.c.d as ambiguous: the JDK treats it as IPv4, but on the wire it is an IPv6 address.
             throw new AdvisingException("'" + text + "' is an IPv4-mapped address: write '" + address + "'");
         }
@@ -197,11 +197,35 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     }
 
     /**
-     * Whether the text is four decimal numbers separated by dots. This is stricter than {@link InetAddress#ofLiteral},
-     * which also accepts octal numbers and fewer than four parts.
+     * Parses four decimal numbers separated by dots. This is stricter than {@link InetAddress#ofLiteral}, which also
+     * accepts leading zeros and fewer than four parts.
      */
-    private static boolean isDottedQuad(String text) {
-        return DOTTED_QUAD.matcher(text).matches();
+    private static IpAddress parseDottedQuad(String text) {
+        long bits = 0;
+        int octets = 0;
+        int octet = -1; // no digit yet
+        for (int i = 0; i <= text.length(); i++) {
+            char next = i < text.length() ? text.charAt(i) : '.';
+            if (next == '.' && octet >= 0) {
+                bits = bits << 8 | octet;
+                octets++;
+                octet = -1;
+            } else {
+                boolean followsZero = octet == 0;
+                octet = 10 * Math.max(octet, 0) + next - '0';
+                if (next < '0' || next > '9' || followsZero || octet > 255) {
+                    throw noAddress(text);
+                }
+            }
+        }
+        if (octets != 4) {
+            throw noAddress(text);
+        }
+        return new IpAddress(Family.V4, 0, bits);
+    }
+
+    private static IllegalArgumentException noAddress(String text) {
+        return new IllegalArgumentException("'" + text + "' is no IP address");
     }
 
     /** Formats IPv6 as in RFC 5952: lower case, no leading zeros, "::" for the longest run of 2+ zero groups. */

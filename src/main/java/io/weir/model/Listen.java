@@ -68,8 +68,13 @@ public record Listen(
 
     /** The address family of the VIPs; empty if there are none, or if their families differ. */
     public Optional<IpAddress.Family> family() {
-        return address.map(IpAddress::family)
-                .filter(first -> hidden().furtherAddresses().stream().allMatch(other -> other.family() == first));
+        Optional<IpAddress.Family> first = address.map(IpAddress::family);
+        for (IpAddress other : hidden().furtherAddresses()) {
+            if (other.family() != first.orElse(null)) {
+                return Optional.empty();
+            }
+        }
+        return first;
     }
 
     /** Whether the listener has no VIP and accepts connections to any of this host's own addresses instead. */
@@ -87,11 +92,12 @@ public record Listen(
 
     /** Returns a copy with these VIPs. An empty list means every address of this host. */
     public Listen withAddresses(List<IpAddress> vips) {
-        Hidden hidden = new Hidden(vips.stream().distinct().skip(1).toList(), vips.isEmpty());
+        List<IpAddress> further =
+                vips.size() < 2 ? List.of() : vips.stream().distinct().skip(1).toList();
         return new Listen(
-                AnnotatedList.of(interfaces, hidden, Hidden.NONE),
+                AnnotatedList.of(interfaces, new Hidden(further, vips.isEmpty()), Hidden.NONE),
                 ports,
-                vips.stream().findFirst(),
+                vips.isEmpty() ? Optional.empty() : Optional.of(vips.getFirst()),
                 protocols);
     }
 

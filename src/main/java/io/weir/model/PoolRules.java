@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Finds conflicts in a proxy's options. An option can conflict with another option, with the global settings or with
@@ -43,15 +42,7 @@ public final class PoolRules {
         proxy.option(ProxyOption.NOTIFY)
                 .flatMap(this::unknown)
                 .ifPresent(why -> found.add(new Violation("notify", why)));
-        Stream.concat(
-                        Stream.of(proxy.healthDefaults(settings)),
-                        proxy.targets()
-                                .<HealthCheck>mapMulti(
-                                        (target, all) -> target.healthCheck().ifPresent(all)))
-                .filter(check -> check.type() == HealthCheck.Type.COMMAND)
-                .flatMap(check -> unknown(check.options().command().orElse("")).stream())
-                .findFirst()
-                .ifPresent(why -> found.add(new Violation("health-check", why)));
+        unknownCheckCommand(proxy).ifPresent(why -> found.add(new Violation("health-check", why)));
         excess(proxy).ifPresent(found::add);
         return found;
     }
@@ -78,6 +69,22 @@ public final class PoolRules {
                         + "' of the same :group has other prefixes: write the same :prefix-v4 and :prefix-v6");
     }
 
+    private Optional<String> unknownCheckCommand(Proxy proxy) {
+        Optional<String> ofProxy = unknown(proxy.healthDefaults(settings));
+        if (ofProxy.isPresent() || !proxy.hasTarget(target -> target.healthCheck().isPresent())) {
+            return ofProxy;
+        }
+        return proxy.targets()
+                .flatMap(target -> target.healthCheck().flatMap(this::unknown).stream())
+                .findFirst();
+    }
+
+    private Optional<String> unknown(HealthCheck check) {
+        return check.type() == HealthCheck.Type.COMMAND
+                ? unknown(check.options().command().orElse(""))
+                : Optional.empty();
+    }
+
     private Optional<String> unknown(String command) {
         return settings.commands().containsKey(command)
                 ? Optional.empty()
@@ -91,6 +98,9 @@ public final class PoolRules {
      */
     private Optional<Violation> excess(Proxy proxy) {
         List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
+        if (pair.getFirst().isEmpty() && pair.getLast().isEmpty()) {
+            return Optional.empty();
+        }
         int own = lists.add(pair)
                 ? pair.stream()
                         .flatMap(Optional::stream)

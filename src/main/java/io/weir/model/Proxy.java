@@ -1,10 +1,12 @@
 package io.weir.model;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -204,9 +206,31 @@ public record Proxy(
         return groups().map(Group::targets).mapMulti(List::forEach);
     }
 
+    /** Like {@code targets().anyMatch(test)}, but several times as fast. Each change tests all proxies in this way. */
+    boolean hasTarget(Predicate<Target> test) {
+        if (defaultGroup.hasTarget(test)) {
+            return true;
+        }
+        for (int i = 0; i < sourceRoutes.size(); i++) {
+            if (sourceRoutes.get(i).group().hasTarget(test)) {
+                return true;
+            }
+        }
+        for (int i = 0; i < sniRoutes.size(); i++) {
+            if (sniRoutes.get(i).group().hasTarget(test)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean hasNamedTargets() {
+        return hasTarget(target -> target.destination() instanceof Destination.Named);
+    }
+
     /** Whether any target omits its port. Such a target is reached on the port that the client connected to. */
     public boolean hasTargetsWithoutPort() {
-        return listen.hasPorts() && targets().anyMatch(Rules::omitsPort);
+        return listen.hasPorts() && hasTarget(Rules::omitsPort);
     }
 
     /** Returns the host names of the proxy's targets, and the clients' host names in its source routes. */
@@ -216,22 +240,27 @@ public record Proxy(
 
     /** Returns the host names that must resolve: all {@link #hosts} except those of optional targets. */
     public Stream<String> requiredHosts() {
+        if (!hasNamedTargets()) {
+            return hosts();
+        }
         return withSourceHosts(groups().flatMap(group ->
                 names(group.targets().stream()).filter(name -> !group.optional().contains(name))));
     }
 
     private Stream<String> withSourceHosts(Stream<Destination.Named> names) {
-        return Stream.concat(
-                names.map(Destination.Named::host),
-                sourceRoutes.stream()
-                        .flatMap(route -> route.source() instanceof SourceRoute.Source.Host host
-                                ? Stream.of(host.name())
-                                : Stream.of()));
+        List<String> sources = new ArrayList<>();
+        for (SourceRoute route : sourceRoutes) {
+            if (route.source() instanceof SourceRoute.Source.Host host) {
+                sources.add(host.name());
+            }
+        }
+        Stream<String> hosts = names.map(Destination.Named::host);
+        return sources.isEmpty() ? hosts : Stream.concat(hosts, sources.stream());
     }
 
     /** Returns the targets that are given by host name or by a {@link TargetSource}. May contain duplicates. */
     public Stream<Destination.Named> names() {
-        return names(targets());
+        return hasNamedTargets() ? names(targets()) : Stream.empty();
     }
 
     private static Stream<Destination.Named> names(Stream<Target> targets) {

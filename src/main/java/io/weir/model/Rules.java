@@ -190,7 +190,7 @@ public final class Rules {
                         proxy,
                         new GroupPlace.OfSourceRoute(i),
                         route.group(),
-                        clients.stream().toList());
+                        clients.map(List::of).orElse(List.of()));
             }
         }
     }
@@ -219,27 +219,32 @@ public final class Rules {
 
     /** Checks one target group, which needs a target for each address family in {@code clients}. */
     private void group(int proxy, GroupPlace place, Group group, List<Family> clients) {
-        List<Target> targets = group.targets();
-        if (targets.size() > 1
-                && targets.stream()
-                                .map(target -> target.destination().text())
-                                .distinct()
-                                .count()
-                        < targets.size()) {
+        if (group.targets().size() > 1 && hasDuplicates(group)) {
             found.accept(new Contradiction.TargetTwice(proxy, place));
         }
         if (!hasPorts) {
             checkListenerPort(proxy, group, found);
         }
-        clients.stream()
-                .filter(family -> !crossesFamilies && (!hasTunnel || clients.size() > 1) && !mayServe(group, family))
-                .forEach(family -> found.accept(new Contradiction.FamilyUnserved(proxy, place, family)));
+        for (Family family : clients) {
+            if (!crossesFamilies && (!hasTunnel || clients.size() > 1) && !mayServe(group, family)) {
+                found.accept(new Contradiction.FamilyUnserved(proxy, place, family));
+            }
+        }
+    }
+
+    /** Whether two targets have the same {@link Destination#text}. Without host names, no text needs to be built. */
+    private static boolean hasDuplicates(Group group) {
+        boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
+        Set<Object> seen = HashSet.newHashSet(group.targets().size());
+        return group.hasTarget(target -> !seen.add(
+                !hasNames && target.destination() instanceof Destination.Fixed fixed
+                        ? fixed.endpoint()
+                        : target.destination().text()));
     }
 
     /** Whether a group has a target of this address family. A host name can resolve to either family. */
     public static boolean mayServe(Group group, Family clients) {
-        return group.targets().stream()
-                .anyMatch(target -> !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
+        return group.hasTarget(target -> !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
                         || endpoint.address().family() == clients);
     }
 

@@ -3,6 +3,9 @@ package io.weir.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -168,5 +171,20 @@ final class AddressTest {
         assertThat(address.isLinkLocal()).isEqualTo(purpose.equals("link-local"));
         assertThat(address.isUnspecified()).isEqualTo(purpose.equals("unspecified"));
         assertThat(address.isMulticast()).isEqualTo(purpose.equals("multicast"));
+    }
+
+    @Test
+    void only_four_decimal_octets_without_leading_zeros_are_an_ipv4_address() {
+        List<String> parts = List.of("", "0", "00", "01", "7", "10", "100", "255", "256", "1000", "+1", "1a", " 1", "1.1");
+        String octet = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+        for (String first : parts) {
+            for (String last : parts) {
+                for (String text : List.of(first + ".2.3." + last, "1." + first + "." + last)) {
+                    assertThat(IpAddress.tryParse(text).map(IpAddress::toString))
+                            .as(text)
+                            .isEqualTo(Optional.of(text).filter(_ -> text.matches(octet + "(\\." + octet + "){3}")));
+                }
+            }
+        }
     }
 }

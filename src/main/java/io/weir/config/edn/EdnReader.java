@@ -3,9 +3,7 @@ package io.weir.config.edn;
 import io.weir.model.Heap;
 import java.math.BigInteger;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import us.bpsm.edn.EdnException;
 import us.bpsm.edn.EdnSyntaxException;
@@ -39,9 +37,6 @@ public final class EdnReader {
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();
-
-    /** Caches the name of each keyword, so that all occurrences of a keyword in a large file share one string. */
-    private final Map<Keyword, String> names = new HashMap<>();
 
     private EdnReader(String text, int maxValues) {
         this.maxValues = maxValues;
@@ -109,16 +104,23 @@ public final class EdnReader {
             if (++values > maxValues) {
                 throw new SyntaxException(line, Heap.TOO_MANY_VALUES);
             }
+            Edn plain = text.plainToken();
+            if (plain != null) {
+                secret = plain instanceof Edn.Word key ? secretNamed(key.name()) : Optional.empty();
+                return new Value(plain);
+            }
             Object token = scan(line);
-            secret = token instanceof Keyword key && Secrets.isKey(key.getName())
-                    ? Optional.of(key.getName())
-                    : Optional.empty();
+            secret = token instanceof Keyword key ? secretNamed(key.getName()) : Optional.empty();
             if (token == Token.DISCARD) {
                 value("#_", line, depth);
                 continue;
             }
             return token instanceof Token mark ? structure(mark, line, depth) : new Value(atom(token, line, depth));
         }
+    }
+
+    private static Optional<String> secretNamed(String key) {
+        return Secrets.isKey(key) ? Optional.of(key) : Optional.empty();
     }
 
     private Form structure(Token token, int line, int depth) {
@@ -151,14 +153,7 @@ public final class EdnReader {
             case Long value -> new Edn.Whole(value, line);
             case Double value -> new Edn.Fraction(value, line);
             case Boolean value -> new Edn.Flag(value, line);
-            case Keyword keyword -> {
-                String name = names.get(keyword);
-                if (name == null) {
-                    name = nameOf(keyword, line);
-                    names.put(keyword, name);
-                }
-                yield new Edn.Word(name, line);
-            }
+            case Keyword keyword -> new Edn.Word(nameOf(keyword, line), line);
             case Tag _ when text.beginsLine() -> throw new SyntaxException(line, "a comment begins with ;");
             case Tag tag -> {
                 value("the tag " + Excerpt.of(tag.toString()), line, depth);
@@ -202,9 +197,10 @@ public final class EdnReader {
             switch (isCommands ? commands(depth + 1) : form(depth + 1)) {
                 case Value value -> {
                     if (open == '{' && value.edn() instanceof Edn.Whole) {
-                        text.numberWithCommas().ifPresent(number -> {
-                            throw new SyntaxException(line, withoutCommas(number));
-                        });
+                        Optional<String> number = text.numberWithCommas();
+                        if (number.isPresent()) {
+                            throw new SyntaxException(line, withoutCommas(number.get()));
+                        }
                     }
                     items.add(value.edn());
                 }
@@ -234,11 +230,11 @@ public final class EdnReader {
                             + (mayBeSecret ? "a string" : last.description()) + " on line "
                             + last.line() + ", has no value");
         }
-        List<Edn.Entry> entries = new ArrayList<>();
-        for (int i = 0; i < items.size(); i += 2) {
-            entries.add(new Edn.Entry(items.get(i), items.get(i + 1)));
+        Edn.Entry[] entries = new Edn.Entry[items.size() / 2];
+        for (int i = 0; i < entries.length; i++) {
+            entries[i] = new Edn.Entry(items.get(2 * i), items.get(2 * i + 1));
         }
-        return new Edn.Table(entries, line);
+        return new Edn.Table(List.of(entries), line);
     }
 
     /** Reads the value of :commands. Error messages omit the input, because command arguments may be passwords. */

@@ -1,8 +1,11 @@
 package io.weir.config.edn;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import us.bpsm.edn.EdnSyntaxException;
 import us.bpsm.edn.parser.Parseable;
 import us.bpsm.edn.util.CharClassify;
@@ -17,6 +20,12 @@ final class EdnText implements Parseable {
     private static final int MAX_WORD = 100;
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
+
+    /** Any integer with this many digits fits into a long. */
+    private static final int MAX_PLAIN_DIGITS = 18;
+
+    /** The keywords' names. They are interned, so that comparing them with the names of keys is fast. */
+    private final Map<String, String> names = new HashMap<>();
 
     private final String text;
     private int position;
@@ -54,6 +63,74 @@ final class EdnText implements Parseable {
             read();
         }
         tokenStart = position;
+    }
+
+    /**
+     * Reads the current token if it is a plain keyword, string or integer. Nearly all tokens of a configuration are, and
+     * the scanner would take several times as long for them. For any other token, reads nothing and returns null.
+     */
+    @Nullable
+    Edn plainToken() {
+        char first = charAt(position);
+        if (first == '"') {
+            return plainString();
+        }
+        if (first == ':' && isLowerCase(charAt(position + 1))) {
+            return plainKeyword();
+        }
+        return first != '0' && CharClassify.isDigit(first) ? plainInteger() : null;
+    }
+
+    private @Nullable Edn plainString() {
+        int end = position + 1;
+        char next = charAt(end);
+        while (next >= ' ' && next != '"' && next != '\\' && end - position < MAX_WORD) {
+            next = charAt(++end);
+        }
+        if (next != '"') {
+            return null;
+        }
+        position = end + 1;
+        return new Edn.Text(text.substring(tokenStart + 1, end), line);
+    }
+
+    private @Nullable Edn plainKeyword() {
+        int end = position + 1;
+        char next = charAt(end);
+        while ((isLowerCase(next) || next == '-') && end - position < MAX_WORD) {
+            next = charAt(++end);
+        }
+        if (!endsPlainToken(next)) {
+            return null;
+        }
+        position = end;
+        return new Edn.Word(names.computeIfAbsent(text.substring(tokenStart + 1, end), String::intern), line);
+    }
+
+    private @Nullable Edn plainInteger() {
+        int end = position;
+        long value = 0;
+        while (CharClassify.isDigit(charAt(end)) && end - position < MAX_PLAIN_DIGITS) {
+            value = 10 * value + charAt(end++) - '0';
+        }
+        if (!endsPlainToken(charAt(end))) {
+            return null;
+        }
+        position = end;
+        return new Edn.Whole(value, line);
+    }
+
+    private static boolean isLowerCase(char character) {
+        return character >= 'a' && character <= 'z';
+    }
+
+    private static boolean endsPlainToken(char next) {
+        return next == ' ' || next == '}' || next == ']' || isLineEnd(next);
+    }
+
+    /** Returns the character at an index, or 0 after the end of the text. */
+    private char charAt(int index) {
+        return index < text.length() ? text.charAt(index) : 0;
     }
 
     String token() {

@@ -21,11 +21,12 @@ final class CommonKinds {
 
     static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
     static final Kind<String> NAME = Kind.text(Proxy.NAME_PATTERN, NAMES);
+    static final Kind<Boolean> FLAG = Kind.flag();
     static final Kind<Duration> TIMEOUT = Kind.seconds(1, ProxyOption.MAX_TIMEOUT_SECONDS);
 
     static final String RANGES_HINT = "write a vector of ports and ranges such as [443 \"10000-10100\"]";
 
-    private static final Kind<Integer> PORT = Kind.port();
+    static final Kind<Integer> PORT = Kind.port();
 
     /** Parses a single port, which is a number, or a range, which is a string such as "10000-10100". */
     static final Kind<PortRange> PORT_RANGE = Kind.of(CommonKinds::range, CommonKinds::write, () -> {

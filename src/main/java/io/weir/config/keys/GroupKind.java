@@ -30,8 +30,11 @@ public final class GroupKind implements Kind<Group> {
     /** An instance for writing target lists and their JSON schema. Parsing needs an instance for a specific proxy. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, List.of());
 
+    private static final Function<Member, Map<String, Object>> WRITER = TargetKeys.STRUCTURE::write;
+
     private final Kind<HealthCheck> healthCheck;
-    private final List<PortRange> listener;
+    private final Kind<Integer> port;
+    private final boolean mayOmitPort;
 
     /**
      * Creates the parser for the target lists of one proxy.
@@ -42,7 +45,8 @@ public final class GroupKind implements Kind<Group> {
      */
     public GroupKind(HealthCheck healthDefaults, List<PortRange> listener) {
         this.healthCheck = HealthCheckKeys.STRUCTURE.over(healthDefaults);
-        this.listener = listener;
+        this.port = TargetKeys.portUnder(listener);
+        this.mayOmitPort = !listener.isEmpty();
     }
 
     @Override
@@ -61,10 +65,13 @@ public final class GroupKind implements Kind<Group> {
 
     @Override
     public List<Map<String, Object>> write(Group group) {
-        return MappedList.of(
-                group.targets(),
-                target -> TargetKeys.STRUCTURE.write(new Member(
-                        target, group.options(target), group.optional().contains(target.destination()))));
+        List<Member> members = new ArrayList<>(group.targets().size());
+        Set<Destination> optional = group.optional();
+        for (Target target : group.targets()) {
+            boolean isOptional = !optional.isEmpty() && optional.contains(target.destination());
+            members.add(new Member(target, group.options(target), isOptional));
+        }
+        return MappedList.of(members, WRITER);
     }
 
     @Override
@@ -86,17 +93,23 @@ public final class GroupKind implements Kind<Group> {
 
     private Optional<Group> build(List<Value> values) {
         List<Draft> drafts = new ArrayList<>();
-        values.forEach(value -> TargetKeys.expanded(value)
-                .flatMap(map -> Section.open(map, TargetKeys.ALLOWED))
-                .map(section -> TargetKeys.read(Keys.of(section, Optional.empty()), healthCheck, listener))
-                .ifPresent(drafts::add));
+        for (Value value : values) {
+            Optional<Section> section = TargetKeys.expanded(value).flatMap(map -> Section.open(map, TargetKeys.ALLOWED));
+            if (section.isPresent()) {
+                drafts.add(TargetKeys.read(Keys.of(section.get(), Optional.empty()), healthCheck, port, mayOmitPort));
+            }
+        }
         if (drafts.size() > 1) {
             refuseConflicts(drafts);
         }
         List<Target> targets = new ArrayList<>();
         Map<Destination, TargetOptions> options = new HashMap<>();
         Set<Destination> optional = new HashSet<>();
-        drafts.forEach(draft -> draft.member().ifPresent(member -> {
+        for (Draft draft : drafts) {
+            Member member = draft.member().orElse(null);
+            if (member == null) {
+                return Optional.empty();
+            }
             targets.add(member.target());
             if (!member.options().equals(TargetOptions.NONE)) {
                 options.put(member.target().destination(), member.options());
@@ -104,7 +117,7 @@ public final class GroupKind implements Kind<Group> {
             if (member.isOptional()) {
                 optional.add(member.target().destination());
             }
-        }));
+        }
         if (targets.size() < values.size()) {
             return Optional.empty();
         }
@@ -113,27 +126,31 @@ public final class GroupKind implements Kind<Group> {
     }
 
     private static void refuseConflicts(List<Draft> drafts) {
-        refuseDuplicates(drafts, draft -> draft.destination().map(Destination::text));
+        refuseDuplicates(drafts, draft -> draft.destination().map(GroupKind::identity));
         refuseDuplicates(drafts, draft -> draft.options().name().map(name -> "the name " + name));
-        List<Draft> unweighted =
-                drafts.stream().filter(draft -> !draft.keys().has("weight")).toList();
+        List<Draft> unweighted = new ArrayList<>(drafts);
+        unweighted.removeIf(draft -> draft.keys().has("weight"));
         if (unweighted.size() < drafts.size()) {
             unweighted.forEach(draft ->
                     draft.keys().refuse("weight", "is missing; give each target of a group a weight, or none of them"));
         }
     }
 
-    private static void refuseDuplicates(List<Draft> drafts, Function<Draft, Optional<String>> naming) {
-        Map<String, Draft> seen = new HashMap<>();
+    /** Returns an object that compares and prints like {@link Destination#text}, without formatting an address. */
+    private static Object identity(Destination destination) {
+        return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();
+    }
+
+    private static void refuseDuplicates(List<Draft> drafts, Function<Draft, Optional<?>> naming) {
+        Map<Object, Draft> seen = new HashMap<>();
         for (Draft draft : drafts) {
-            naming.apply(draft).ifPresent(identity -> {
-                Draft earlier = seen.putIfAbsent(identity, draft);
-                if (earlier != null) {
-                    draft.keys()
-                            .refuse(identity + " is in this group twice, first "
-                                    + earlier.keys().place());
-                }
-            });
+            Optional<?> identity = naming.apply(draft);
+            Draft earlier = identity.isPresent() ? seen.putIfAbsent(identity.get(), draft) : null;
+            if (earlier != null) {
+                draft.keys()
+                        .refuse(identity.get() + " is in this group twice, first "
+                                + earlier.keys().place());
+            }
         }
     }
 }

@@ -49,6 +49,8 @@ public final class ListenKeys {
     private static final Kind<List<Protocol>> PROTOCOLS =
             Kind.atLeastOne(Kind.distinct(Kind.oneOf(Protocol.class), PROTOCOLS_HINT), PROTOCOLS_HINT);
 
+    private static final Set<Protocol> ALL_PROTOCOLS = Set.of(Protocol.values());
+
     public static final Structure<Listen> STRUCTURE = Structure.of(ALLOWED, ListenKeys::read)
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
 
@@ -88,12 +90,13 @@ public final class ListenKeys {
             // instead, the listener would match too much traffic, and false conflicts could be reported.
             return Optional.empty();
         }
-        Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));
-        return ports.map(some -> new Listen(interfaces.orElse(List.of()), some, Optional.empty(), taken))
-                .map(listen -> addresses.map(listen::withAddresses).orElse(listen))
-                .flatMap(listen -> listen.listeners() > MAX_LISTENERS
-                        ? keys.refuse(tooMany(listen.listeners()))
-                        : Optional.of(listen));
+        if (ports.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<Protocol> taken = protocols.map(Set::copyOf).orElse(ALL_PROTOCOLS);
+        Listen anywhere = new Listen(interfaces.orElse(List.of()), ports.get(), Optional.empty(), taken);
+        Listen listen = addresses.isPresent() ? anywhere.withAddresses(addresses.get()) : anywhere;
+        return listen.listeners() > MAX_LISTENERS ? keys.refuse(tooMany(listen.listeners())) : Optional.of(listen);
     }
 
     /** Reads the VIPs. Returns an empty list for {@code :local}, which means every address of this host. */

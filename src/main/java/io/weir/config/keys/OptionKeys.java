@@ -24,15 +24,20 @@ final class OptionKeys {
     }
 
     boolean flag(String name, String meaning, ProxyOption<Boolean> option) {
-        return optional(name, meaning, Kind.flag(), option);
+        return optional(name, meaning, CommonKinds.FLAG, option);
     }
 
     <E extends Enum<E>> E oneOf(String name, String meaning, ProxyOption<E> option) {
-        return optional(name, meaning, Kind.oneOf(option.defaultValue().getDeclaringClass()), option);
+        return keys.skips(name)
+                ? option.defaultValue()
+                : optional(name, meaning, Kind.oneOf(option.defaultValue().getDeclaringClass()), option);
     }
 
     <T> T optional(String name, String meaning, Kind<T> kind, ProxyOption<T> option) {
         T fallback = option.defaultValue();
+        if (keys.skips(name)) {
+            return fallback;
+        }
         Object written = kind.write(fallback);
         String otherwise = written instanceof Keyword word
                 ? "`:" + word.name() + "`"
@@ -50,11 +55,15 @@ final class OptionKeys {
     /** Reads an option without a default. {@code otherwise} documents what happens if the option is omitted. */
     <T> Optional<T> maybe(
             String name, String meaning, Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
-        return set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));
+        return keys.skips(name)
+                ? Optional.empty()
+                : set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));
     }
 
     <T> T set(ProxyOption<T> option, T value) {
-        read.add(proxy -> proxy.with(option, value));
+        if (!value.equals(option.defaultValue())) {
+            read.add(proxy -> proxy.with(option, value));
+        }
         return value;
     }
 

@@ -12,6 +12,10 @@ import java.util.Optional;
 
 /** Declares a proxy's configuration keys for access control and target selection. */
 public final class PoolKeys {
+    private static final Kind<Algorithm> ALGORITHM = Kind.oneOf(Algorithm.class);
+    private static final Kind<Integer> MIN_TARGETS = Kind.whole("targets are", 1, Group.MAX_TARGETS);
+    private static final Kind<Integer> RETRIES = Kind.whole("retries are", 0, ProxyOption.MAX_RETRIES);
+
     public static final Structure<StoredPersistence> STORED = Structure.of(
             "write true, false or a map such as {:timeout-sec 600}",
             StoredPersistence.DEFAULT,
@@ -51,7 +55,7 @@ public final class PoolKeys {
         keys.maybe(
                 "algorithm",
                 "load-balancing algorithm",
-                Kind.oneOf(Algorithm.class),
+                ALGORITHM,
                 "from SETTINGS",
                 ProxyOption.ALGORITHM);
         keys.maybe(
@@ -65,7 +69,7 @@ public final class PoolKeys {
         keys.optional(
                 "min-targets",
                 "minimum number of available primary targets; below it, Weir uses backup targets",
-                Kind.whole("targets are", 1, Group.MAX_TARGETS),
+                MIN_TARGETS,
                 ProxyOption.MIN_TARGETS);
         keys.oneOf(
                 "use-backups", "use only the first available backup target, or all of them", ProxyOption.USE_BACKUPS);
@@ -73,7 +77,7 @@ public final class PoolKeys {
         keys.optional(
                 "retries",
                 "how many other targets to try after a refused or unanswered SYN",
-                Kind.whole("retries are", 0, ProxyOption.MAX_RETRIES),
+                RETRIES,
                 ProxyOption.RETRIES);
         keys.oneOf("on-idle", "`:reset` closes TCP connections that exceed the idle timeout", ProxyOption.ON_IDLE);
         keys.oneOf(

@@ -28,6 +28,9 @@ public final class ProxyKeys {
     private static final Kind<Duration> HELLO_TIMEOUT =
             Kind.millis(ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS);
 
+    private static final Kind<WhenNoTarget> WHEN_NO_TARGET = Kind.oneOf(WhenNoTarget.class);
+    private static final Kind<ProxyProtocol> PROXY_PROTOCOL = Kind.oneOf(ProxyProtocol.class);
+
     private static final String ADDRESSES_HINT = "write :auto, or a vector of addresses such as [\"10.0.0.81\"]";
 
     /** Accepts a list of source NAT addresses, or {@code :auto}, which is read as an empty list. */
@@ -120,7 +123,7 @@ public final class ProxyKeys {
         WhenNoTarget whenNoTarget = keys.key(
                         "when-no-target",
                         "if no target is available, `:drop` discards packets, and `:reject` sends a TCP reset or ICMP error")
-                .optional(Kind.oneOf(WhenNoTarget.class), WhenNoTarget.DROP, Proxy::whenNoTarget);
+                .optional(WHEN_NO_TARGET, WhenNoTarget.DROP, Proxy::whenNoTarget);
         forwarding(keys, options, listen);
         perDatagram(keys, options, listen, !persistence.equals(Persistence.NONE));
         PoolKeys.read(options);
@@ -129,11 +132,20 @@ public final class ProxyKeys {
         if (!tcp && !byName.isEmpty()) {
             keys.refuse("sni-routes", "this proxy does not listen on TCP, which SNI routes need");
         }
-        Optional<Proxy> result = name.flatMap(called -> listen.flatMap(taken -> defaultGroup.map(to -> new Proxy(
-                        called, taken, to, bySource, byName, persistence.isComputed(), breaker, whenNoTarget))))
-                .map(options::applied);
-        result.ifPresent(proxy -> checkSourceFamily(keys, proxy));
-        return result;
+        if (name.isEmpty() || listen.isEmpty() || defaultGroup.isEmpty()) {
+            return Optional.empty();
+        }
+        Proxy proxy = options.applied(new Proxy(
+                name.get(),
+                listen.get(),
+                defaultGroup.get(),
+                bySource,
+                byName,
+                persistence.isComputed(),
+                breaker,
+                whenNoTarget));
+        checkSourceFamily(keys, proxy);
+        return Optional.of(proxy);
     }
 
     /** Reads the keys that control how packets reach the targets. */
@@ -147,7 +159,7 @@ public final class ProxyKeys {
         Optional<Boolean> crossFamily = options.maybe(
                 "cross-family",
                 "translate between IPv4 and IPv6 in `:full-nat` mode",
-                Kind.flag(),
+                CommonKinds.FLAG,
                 "automatic",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
@@ -162,14 +174,14 @@ public final class ProxyKeys {
         Optional<ProxyProtocol> header = options.maybe(
                 "proxy-protocol",
                 "PROXY protocol version for TCP connections and health checks",
-                Kind.oneOf(ProxyProtocol.class),
+                PROXY_PROTOCOL,
                 "none",
                 ProxyOption.PROXY_PROTOCOL);
         options.oneOf(
                 "encapsulation",
                 "tunnel type in `:dsr` mode; `:none` forwards by MAC address",
                 ProxyOption.ENCAPSULATION);
-        options.optional("gue-port", "the targets' UDP port for `:gue`", Kind.port(), ProxyOption.GUE_PORT);
+        options.optional("gue-port", "the targets' UDP port for `:gue`", CommonKinds.PORT, ProxyOption.GUE_PORT);
         options.oneOf(
                 "announce",
                 "announce the VIP over BGP always, or only while a target is healthy",
@@ -199,10 +211,12 @@ public final class ProxyKeys {
      */
     private static void checkSourceFamily(Keys<Proxy> keys, Proxy proxy) {
         List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
+        if (sources.isEmpty()) {
+            return;
+        }
         proxy.listen()
                 .family()
-                .filter(family -> !sources.isEmpty()
-                        && !proxy.crossesFamilies()
+                .filter(family -> !proxy.crossesFamilies()
                         && sources.stream().noneMatch(source -> source.family() == family))
                 .ifPresent(_ -> keys.refuse(
                         "source-addresses",

@@ -37,9 +37,11 @@ public final class RouteKeys {
                                     "source",
                                     "client prefix, address or host name; names are resolved when the file is loaded")
                             .required(SOURCE, SOURCE_HINT, SourceRoute::source);
-                    Optional<Group> targets = targets(keys, group, SourceRoute::group);
+                    Optional<Group> targets = targets(keys, group, route -> Optional.of(route.group()));
                     boolean persistent = persistence(keys, SourceRoute::sessionPersistence);
-                    return source.flatMap(from -> targets.map(to -> new SourceRoute(from, to, persistent)));
+                    return source.isEmpty() || targets.isEmpty()
+                            ? Optional.empty()
+                            : Optional.of(new SourceRoute(source.get(), targets.get(), persistent));
                 })
                 .named("SourceRoute", TARGETS_ONCE);
     }
@@ -50,7 +52,7 @@ public final class RouteKeys {
                                     "sni-hostname",
                                     "TLS server name; the wildcard in `*.example.com` matches exactly one label")
                             .required(HOSTNAME, HOSTNAME_HINT, SniRoute::hostname);
-                    Optional<Group> targets = targets(keys, group, SniRoute::group);
+                    Optional<Group> targets = targets(keys, group, route -> Optional.of(route.group()));
                     boolean persistent = persistence(keys, SniRoute::sessionPersistence);
                     return hostname.flatMap(name -> targets.map(to -> new SniRoute(name, to, persistent)));
                 })
@@ -58,23 +60,23 @@ public final class RouteKeys {
     }
 
     /** Parses {@code :target} or its synonym {@code :targets}. Generated configurations use {@code :targets}. */
-    private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Group> value) {
+    private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Optional<Group>> value) {
         Optional<Group> one = keys.key("target", "the route's backend servers: one or more TARGETs")
                 .maybe(group, "required", _ -> Optional.empty());
         Optional<Group> several =
-                keys.key("targets", "another spelling of `:target`").maybe(group, "none", value.andThen(Optional::of));
+                keys.key("targets", "another spelling of `:target`").maybe(group, "none", value);
         if (keys.has("target") == keys.has("targets")) {
             return keys.refuse(
                     keys.has("target")
                             ? "found both :target and :targets; a route has one of them"
                             : "found neither :target nor :targets; a route has one of them");
         }
-        return one.or(() -> several);
+        return one.isPresent() ? one : several;
     }
 
     private static <R> boolean persistence(Keys<R> keys, Function<R, Boolean> value) {
         return keys.key("session-persistence", "session persistence for this route's clients")
-                .optional(Kind.flag(), false, value);
+                .optional(CommonKinds.FLAG, false, value);
     }
 
     /** Parses a prefix or a host name. A bad address such as 10.0.0.300 is reported as an invalid prefix. */

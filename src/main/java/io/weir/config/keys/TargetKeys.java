@@ -34,7 +34,7 @@ public final class TargetKeys {
 
     private static final Duration DNS_REFRESH = Duration.ofSeconds(30);
 
-    private static final Kind<Integer> PORT = Kind.port();
+    private static final String DNS_REFRESH_TEXT = Long.toString(DNS_REFRESH.toSeconds());
     private static final Kind<Integer> WEIGHT = Kind.whole("weights are", 0, Target.MAX_WEIGHT);
     private static final int EQUAL_WEIGHT = 100;
 
@@ -74,7 +74,7 @@ public final class TargetKeys {
      */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
-                    keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())
+                    keys -> read(keys, HealthCheckKeys.STRUCTURE, CommonKinds.PORT, false).member())
             .first("ip", "host", "srv", "file")
             .named(
                     "Target",
@@ -108,8 +108,9 @@ public final class TargetKeys {
             TargetOptions options,
             boolean isOptional) {
         Optional<Member> member() {
-            return destination.flatMap(
-                    place -> weight.map(share -> new Member(new Target(place, share, check), options, isOptional)));
+            return destination.isEmpty() || weight.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(new Member(new Target(destination.get(), weight.get(), check), options, isOptional));
         }
     }
 
@@ -132,13 +133,18 @@ public final class TargetKeys {
             entries.add(new Edn.Entry(
                     new Edn.Word("port", line), new Edn.Whole(Long.parseLong(parts.group("port")), line)));
         }
-        return Optional.of(new Value(new Edn.Table(entries, line), value.path(), value.findings()));
+        return Optional.of(value.with(new Edn.Table(entries, line)));
     }
 
-    /** Parses one target. {@code listener} holds the proxy's ports if it listens on several, and is empty otherwise. */
-    static Draft read(Keys<Member> member, Kind<HealthCheck> healthCheck, List<PortRange> listener) {
+    /**
+     * Parses one target.
+     *
+     * @param ports the parser from {@link #portUnder}
+     * @param mayOmitPort whether the proxy listens on several ports
+     */
+    static Draft read(Keys<Member> member, Kind<HealthCheck> healthCheck, Kind<Integer> ports, boolean mayOmitPort) {
         Keys<Target> keys = member.part(Member::target);
-        Optional<Integer> port = port(keys, listener);
+        Optional<Integer> port = port(keys, ports, mayOmitPort);
         Optional<Destination> destination = destination(keys, port);
         Optional<Integer> weight = keys.key(
                         "weight", "relative share of new connections; set it on all targets of a group or on none")
@@ -148,7 +154,7 @@ public final class TargetKeys {
         TargetOptions options = options(member.part(Member::options));
         boolean isOptional = member.key(
                         "optional", "accept the configuration even if `:host`, `:srv` or `:file` yields no address")
-                .maybe(Kind.flag(), "`false`", one -> Optional.of(true).filter(_ -> one.isOptional()))
+                .maybe(CommonKinds.FLAG, "`false`", one -> onlyIfSet(one.isOptional()))
                 .orElse(false);
         keys.close();
         if (isOptional && keys.has("ip")) {
@@ -168,10 +174,7 @@ public final class TargetKeys {
                 keys.key("name", "name for `weir status` and `weir drain`")
                         .maybe(CommonKinds.NAME, "none", TargetOptions::name),
                 keys.key("backup", "makes this a backup target, see `:min-targets`")
-                        .maybe(
-                                Kind.flag(),
-                                "`false`",
-                                options -> Optional.of(true).filter(_ -> options.backup()))
+                        .maybe(CommonKinds.FLAG, "`false`", options -> onlyIfSet(options.backup()))
                         .orElse(false),
                 keys.key("max-connections", "the target's connection limit on this node, across all proxies")
                         .maybe(
@@ -181,11 +184,20 @@ public final class TargetKeys {
                         .orElse(0));
     }
 
+    private static Optional<Boolean> onlyIfSet(boolean flag) {
+        return flag ? Optional.of(true) : Optional.empty();
+    }
+
+    /** Returns the parser of a target's port. {@code listener} holds the proxy's ports if it listens on several. */
+    static Kind<Integer> portUnder(List<PortRange> listener) {
+        return Kind.of(value -> portOrSame(value, listener), CommonKinds.PORT::write, CommonKinds.PORT::schema);
+    }
+
     /** Reads the port. 0 means the port that the client connected to. */
-    private static Optional<Integer> port(Keys<Target> keys, List<PortRange> listener) {
+    private static Optional<Integer> port(Keys<Target> keys, Kind<Integer> ports, boolean mayOmitPort) {
         Optional<Integer> port = keys.key("port", "the server's TCP or UDP port")
                 .maybe(
-                        Kind.of(value -> portOrSame(value, listener), PORT::write, PORT::schema),
+                        ports,
                         "required, unless the proxy has several ports",
                         target -> Optional.of(target.destination().port()).filter(number -> number != 0));
         if (keys.has("srv") || keys.has("file")) {
@@ -196,7 +208,7 @@ public final class TargetKeys {
         if (keys.has("port")) {
             return port;
         }
-        return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
+        return mayOmitPort ? Optional.of(0) : keys.refuse("port", "is missing; ports are 1-65535");
     }
 
     /**
@@ -205,7 +217,7 @@ public final class TargetKeys {
      */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!CommonKinds.isRange(value)) {
-            return PORT.read(value);
+            return CommonKinds.PORT.read(value);
         }
         return CommonKinds.PORT_RANGE
                 .read(value)
@@ -240,9 +252,14 @@ public final class TargetKeys {
                         "dns-refresh-seconds", "time between DNS lookups; a failed lookup keeps the previous addresses")
                 .maybe(
                         REFRESH,
-                        "" + DNS_REFRESH.toSeconds(),
+                        DNS_REFRESH_TEXT,
                         target -> named(target).map(Destination.Named::refresh));
-        List<String> present = DESTINATION_KEYS.stream().filter(keys::has).toList();
+        List<String> present = new ArrayList<>();
+        for (String key : DESTINATION_KEYS) {
+            if (keys.has(key)) {
+                present.add(key);
+            }
+        }
         if (present.size() != 1) {
             return keys.refuse(
                     present.isEmpty()
@@ -253,15 +270,19 @@ public final class TargetKeys {
         if (keys.has("ip") && refresh.isPresent()) {
             keys.refuse("dns-refresh-seconds", "only a target with a :host is resolved");
         }
-        Optional<Destination> fixed = address.flatMap(
-                found -> port.map(at -> new Destination.Fixed(new Endpoint(found.address(), found.zone(), at))));
-        return fixed.or(() -> srv.or(() -> file).map(source -> source.destination(refresh.orElse(DNS_REFRESH))))
+        if (address.isPresent() && port.isPresent()) {
+            return Optional.of(new Destination.Fixed(
+                    new Endpoint(address.get().address(), address.get().zone(), port.get())));
+        }
+        return srv.or(() -> file)
+                .<Destination>map(source -> source.destination(refresh.orElse(DNS_REFRESH)))
                 .or(() -> host.flatMap(
                         name -> port.map(at -> new Destination.Named(name, at, refresh.orElse(DNS_REFRESH)))));
     }
 
     private static Optional<TargetSource> source(Target target, TargetSource.Kind kind) {
-        return TargetSource.of(target.destination()).filter(source -> source.kind() == kind);
+        Optional<TargetSource> source = TargetSource.of(target.destination());
+        return source.isPresent() && source.get().kind() == kind ? source : Optional.empty();
     }
 
     private static Optional<Path> refuseInvalidPath(Value value, Path path) {

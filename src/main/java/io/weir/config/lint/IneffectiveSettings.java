@@ -120,7 +120,7 @@ public final class IneffectiveSettings {
 
     private void poolKeys(String path, Proxy proxy) {
         boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
-        if (proxy.groups().flatMap(group -> group.options().values().stream()).noneMatch(TargetOptions::backup)) {
+        if (proxy.groups().noneMatch(IneffectiveSettings::hasBackup)) {
             // An SRV record can make a target a backup through its priority, even without :backup.
             if (proxy.names()
                     .flatMap(name -> TargetSource.of(name).stream())
@@ -151,10 +151,16 @@ public final class IneffectiveSettings {
         }
     }
 
+    private static boolean hasBackup(Group group) {
+        return !group.options().isEmpty() && group.options().values().stream().anyMatch(TargetOptions::backup);
+    }
+
     private void unused(String proxy, String when, String... keys) {
-        for (String key : keys) {
-            if (!(lines.at(Paths.key(proxy, key)) instanceof Edn.Nil)) {
-                warn(Paths.key(proxy, key), "does nothing " + when);
+        if (lines.at(proxy) instanceof Edn.Table table) {
+            for (String key : keys) {
+                if (table.find(key).filter(value -> !(value instanceof Edn.Nil)).isPresent()) {
+                    warn(Paths.key(proxy, key), "does nothing " + when);
+                }
             }
         }
     }
@@ -171,7 +177,11 @@ public final class IneffectiveSettings {
                 .filter(breaker -> breaker.enabled())
                 .isPresent();
         if (!breakers) {
-            forEachProxy((path, _) -> section(Paths.key(path, "circuit-breaker")));
+            forEachProxy((path, proxy) -> {
+                if (proxy.circuitBreaker().isPresent()) {
+                    section(Paths.key(path, "circuit-breaker"));
+                }
+            });
         }
     }
 

@@ -74,6 +74,14 @@ public final class Keys<R> {
         return section.has(name);
     }
 
+    /**
+     * Whether a key need not be declared, because a configuration is being parsed and omits the key. This saves
+     * building declarations for the many keys that a proxy rarely has.
+     */
+    public boolean skips(String name) {
+        return declared == null && section.skips(name);
+    }
+
     public String place() {
         return section.whole.place();
     }

@@ -24,7 +24,6 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** A type of configuration value, such as a port or a duration. It defines the parsing, output and JSON schema. */
 public interface Kind<T> extends Reader<T> {
@@ -56,7 +55,11 @@ public interface Kind<T> extends Reader<T> {
 
     /** Adds a validation rule to this value type. The rule must either report an error or return the value. */
     default Kind<T> checked(BiFunction<Value, T, Optional<T>> rule) {
-        return of(value -> read(value).flatMap(found -> rule.apply(value, found)), this::write, this::schema);
+        Reader<T> reader = value -> {
+            Optional<T> found = read(value);
+            return found.isEmpty() ? found : rule.apply(value, found.get());
+        };
+        return of(reader, this::write, this::schema);
     }
 
     /** Accepts an integer from min to max. Error messages start with {@code subject}, such as "weights are". */
@@ -149,17 +152,17 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
-        // List the keywords lazily: each proxy creates a dozen enum parsers, and most of them are never used.
-        Supplier<List<String>> words =
-                () -> Stream.of(type.getEnumConstants()).map(Keyword::nameOf).toList();
+        List<E> constants = List.of(type.getEnumConstants());
+        List<String> words = constants.stream().map(Keyword::nameOf).toList();
         return of(
-                value -> value.word()
-                        .map(words.get()::indexOf)
-                        .filter(index -> index >= 0)
-                        .map(index -> type.getEnumConstants()[index])
-                        .or(() -> value.refuseFor("write :" + String.join(" or :", words.get()))),
-                constant -> new Keyword(Keyword.nameOf(constant)),
-                () -> JsonSchema.type("string", "enum", words.get()));
+                value -> {
+                    int index = words.indexOf(value.word().orElse(""));
+                    return index < 0
+                            ? value.refuseFor("write :" + String.join(" or :", words))
+                            : Optional.of(constants.get(index));
+                },
+                constant -> new Keyword(words.get(constant.ordinal())),
+                () -> JsonSchema.type("string", "enum", words));
     }
 
     static <T> Kind<Optional<T>> orAuto(Kind<T> kind) {
@@ -244,16 +247,26 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
-        // Continue after an invalid item, so that all errors are reported.
-        Reader<List<T>> reader = value -> value.items(allowed).flatMap(items -> {
-            List<T> good = new ArrayList<>();
-            items.forEach(item -> kind.read(item).ifPresent(good::add));
-            return good.size() == items.size() ? Optional.of(good) : Optional.empty();
-        });
+        Function<T, Object> writer = kind::write;
         return of(
-                reader,
-                items -> MappedList.of(items, kind::write),
+                value -> readItems(value, kind, allowed),
+                items -> MappedList.of(items, writer),
                 () -> JsonSchema.type("array", "items", kind.schema()));
+    }
+
+    private static <T> Optional<List<T>> readItems(Value vector, Reader<T> reader, String allowed) {
+        Optional<List<Value>> items = vector.items(allowed);
+        if (items.isEmpty()) {
+            return Optional.empty();
+        }
+        List<T> good = new ArrayList<>();
+        for (Value item : items.get()) { // continue after an invalid item, so that all errors are reported
+            Optional<T> read = reader.read(item);
+            if (read.isPresent()) {
+                good.add(read.get());
+            }
+        }
+        return good.size() == items.get().size() ? Optional.of(good) : Optional.empty();
     }
 
     /** Accepts a map whose keys are user-defined strings or keywords. The output is sorted by key. */
@@ -301,9 +314,11 @@ public interface Kind<T> extends Reader<T> {
     static <T> Kind<List<T>> distinct(Kind<T> kind, String allowed) {
         Reader<List<T>> reader = value -> {
             Set<T> seen = new HashSet<>();
-            Kind<T> once = kind.checked((item, found) ->
-                    seen.add(found) ? Optional.of(found) : item.refuse("is there twice; once is enough"));
-            return vectorOf(once, allowed).read(value);
+            Reader<T> once = item -> {
+                Optional<T> found = kind.read(item);
+                return found.isEmpty() || seen.add(found.get()) ? found : item.refuse("is there twice; once is enough");
+            };
+            return readItems(value, once, allowed);
         };
         Kind<List<T>> any = vectorOf(kind, allowed);
         return of(reader, any::write, any::schema);

@@ -16,7 +16,7 @@ public final class Section {
 
     final Value whole;
     private final Map<String, Value> entries = new LinkedHashMap<>();
-    private final List<String> known = new ArrayList<>();
+    private final List<String> known = new ArrayList<>(16); // a target has twelve keys
     private boolean isClosed;
 
     private Section(Value whole) {
@@ -74,6 +74,11 @@ public final class Section {
         known.add(key);
         Optional<Value> value = written(key);
         return value.isEmpty() ? Optional.empty() : reader.read(value.get());
+    }
+
+    /** Whether the key is missing. If so, it counts as read. */
+    boolean skips(String key) {
+        return !has(key) && known.add(key);
     }
 
     /** Reads a key, or returns the inherited {@code fallback} if the key is missing. An explicit nil returns empty. */

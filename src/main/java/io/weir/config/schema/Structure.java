@@ -65,11 +65,13 @@ public record Structure<R>(
 
     @Override
     public Optional<R> read(Value value) {
-        return Section.open(value, allowed).flatMap(section -> {
-            Optional<R> read = record.apply(Keys.of(section, defaults));
-            section.close();
-            return read;
-        });
+        Optional<Section> section = Section.open(value, allowed);
+        if (section.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<R> read = record.apply(Keys.of(section.get(), defaults));
+        section.get().close();
+        return read;
     }
 
     @Override

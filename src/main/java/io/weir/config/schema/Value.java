@@ -4,18 +4,56 @@ import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Paths;
 import io.weir.config.edn.Secrets;
-import io.weir.model.MappedList;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** A configuration value with its path, and the list that collects its errors. */
-public record Value(Edn edn, String path, ConfigFindings findings) {
+public final class Value {
+
+    private final Edn edn;
+    private final ConfigFindings findings;
+
+    // Paths are needed only for errors, so a value keeps just its own step: its key, or else its index in a vector.
+    private final @Nullable Value parent;
+    private final @Nullable String key;
+    private final int index;
+
+    public Value(Edn edn, String path, ConfigFindings findings) {
+        this(edn, findings, null, path, 0);
+    }
+
+    private Value(Edn edn, ConfigFindings findings, @Nullable Value parent, @Nullable String key, int index) {
+        this.edn = edn;
+        this.findings = findings;
+        this.parent = parent;
+        this.key = key;
+        this.index = index;
+    }
+
+    public Edn edn() {
+        return edn;
+    }
+
+    public ConfigFindings findings() {
+        return findings;
+    }
+
+    String path() {
+        String above = parent == null ? "" : parent.path();
+        return key == null ? Paths.item(above, index) : Paths.key(above, key);
+    }
+
+    /** Returns another value with the same path. */
+    public Value with(Edn other) {
+        return new Value(other, findings, parent, key, index);
+    }
 
     /** Reports an error for this value. Always returns empty, so that a parser can write {@code return refuse(…)}. */
     public <T> Optional<T> refuse(String message) {
-        findings.add(path, edn.line(), message);
+        findings.add(path(), edn.line(), message);
         return Optional.empty();
     }
 
@@ -35,6 +73,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
 
     /** Describes a value for an error message. Omits the value's text if it may be an API key or command argument. */
     String description(Edn part) {
+        String path = path();
         boolean mayBeSecret = path.equals("settings.admin-api") || path.startsWith(Secrets.COMMANDS);
         if (path.startsWith(Secrets.COMMANDS) && (part instanceof Edn.Foreign || part instanceof Edn.Whole)) {
             return "a value without quotes";
@@ -53,7 +92,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
 
     /** Describes the value's location for an error message: its line or, for JSON input, its path. */
     String place() {
-        return edn.line() == Edn.NO_LINE ? "as " + path : "on line " + edn.line();
+        return edn.line() == Edn.NO_LINE ? "as " + path() : "on line " + edn.line();
     }
 
     /** The items of a vector, each with its path. For any other value, reports an error and returns nothing. */
@@ -61,14 +100,14 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         if (!(edn instanceof Edn.Vector vector)) {
             return refuseFor(allowed);
         }
-        // Build each item's path lazily, because paths are needed only for errors.
-        List<Integer> indices =
-                IntStream.range(0, vector.items().size()).boxed().toList();
-        return Optional.of(
-                MappedList.of(indices, i -> new Value(vector.items().get(i), Paths.item(path, i), findings)));
+        List<Value> items = new ArrayList<>(vector.items().size());
+        for (Edn item : vector.items()) {
+            items.add(new Value(item, findings, this, null, items.size()));
+        }
+        return Optional.of(items);
     }
 
-    Value at(String key, Edn below) {
-        return new Value(below, Paths.key(path, key), findings);
+    Value at(String name, Edn below) {
+        return new Value(below, findings, this, name, 0);
     }
 }

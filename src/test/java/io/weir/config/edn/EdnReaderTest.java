@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.model.Heap;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class EdnReaderTest {
 
@@ -40,6 +42,28 @@ final class EdnReaderTest {
                                 new Edn.Entry(new Edn.Word("a", 1), new Edn.Whole(1, 1)),
                                 new Edn.Entry(new Edn.Word("a", 1), new Edn.Whole(2, 1))),
                         1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                ":a", ":dns-refresh", ":prefix-v4", ":a/b", ":a.b", "7", "8080", "999999999999999999", "9223372036854775807",
+                "9223372036854775808", "80N", "1.5", "1e3", "\"\"", "\"a b]\"", "\"a\\\"b\"", "\"a\tb\"", "\"π\""
+            })
+    void a_token_is_read_in_the_same_way_whatever_follows_it(String token) {
+        Edn alone = EdnReader.read(token, 100);
+        for (String separator : List.of("", " ", "\n", "\r", "\t", ",", ";\n")) {
+            assertThat(EdnReader.read("[" + token + separator + "]", 100)).isEqualTo(new Edn.Vector(List.of(alone), 1));
+        }
+    }
+
+    @Test
+    void strings_and_keywords_of_any_length_are_read_in_full() {
+        for (int length = 1; length < 300; length++) {
+            String word = "a".repeat(length);
+            assertThat(EdnReader.read("[:" + word + " \"" + word + "\"]", 100))
+                    .isEqualTo(new Edn.Vector(List.of(new Edn.Word(word, 1), new Edn.Text(word, 1)), 1));
+        }
     }
 
     @Test
