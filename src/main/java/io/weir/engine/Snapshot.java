@@ -12,7 +12,7 @@ import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
 import io.weir.policy.Weights;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -86,11 +86,41 @@ public record Snapshot(
 
         /** Whether all targets have the same effective weights as in the other status. */
         public boolean hasWeightsOf(ProxyStatus other) {
-            return this == other || Arrays.equals(weights(), other.weights());
+            if (this == other) {
+                return true;
+            }
+            // A change usually replaces few of a proxy's groups, so skip the identical groups at both ends.
+            int start = 0;
+            int end = 1 + routes.size() + sniRoutes.size();
+            int otherEnd = 1 + other.routes.size() + other.sniRoutes.size();
+            while (start < Math.min(end, otherEnd) && group(start) == other.group(start)) {
+                start++;
+            }
+            while (start < Math.min(end, otherEnd) && group(end - 1) == other.group(otherEnd - 1)) {
+                end--;
+                otherEnd--;
+            }
+            return weights(start, end).equals(other.weights(start, otherEnd));
         }
 
-        private int[] weights() {
-            return allTargets().mapToInt(TargetStatus::weight).toArray();
+        /** Returns the element of {@link #groups} at this index. */
+        private List<TargetStatus> group(int index) {
+            if (index == 0) {
+                return targets;
+            }
+            return index <= routes.size()
+                    ? routes.get(index - 1).targets()
+                    : sniRoutes.get(index - 1 - routes.size()).targets();
+        }
+
+        private List<Integer> weights(int startGroup, int endGroup) {
+            List<Integer> weights = new ArrayList<>();
+            for (int i = startGroup; i < endGroup; i++) {
+                for (TargetStatus target : group(i)) {
+                    weights.add(target.weight());
+                }
+            }
+            return weights;
         }
 
         /** The targets of the default group, followed by the targets of all source routes and SNI routes. */

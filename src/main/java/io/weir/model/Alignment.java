@@ -29,7 +29,7 @@ public final class Alignment {
             end++;
             positions[after.size() - end] = before.size() - end;
         }
-        Map<Object, Integer> rest = new IdentityHashMap<>();
+        Map<Object, Integer> rest = new IdentityHashMap<>(before.size() - end - start);
         for (int i = start; i < before.size() - end; i++) {
             rest.put(before.get(i), i);
         }

@@ -1,6 +1,6 @@
 package io.weir.policy;
 
-import java.util.stream.IntStream;
+import java.util.Arrays;
 
 /** Splits an integer in proportion to weights. Each result differs from the exact share by less than one. */
 final class Apportionment {
@@ -15,8 +15,13 @@ final class Apportionment {
      * @param whole the number to split, which is the sum of the results
      */
     static int[] of(int[] weights, int whole) {
-        long sum = IntStream.of(weights).asLongStream().sum();
-        if (sum == 0 || IntStream.of(weights).anyMatch(weight -> weight < 0)) {
+        long sum = 0;
+        boolean hasNegative = false;
+        for (int weight : weights) {
+            sum += weight;
+            hasNegative |= weight < 0;
+        }
+        if (sum == 0 || hasNegative) {
             throw new IllegalArgumentException("weights must not be negative or all zero");
         }
         int[] shares = new int[weights.length];
@@ -30,11 +35,23 @@ final class Apportionment {
         }
         // The largest remainders get the leftover units, one each. There are never more leftover units than nonzero
         // remainders. A zero weight has the remainder 0, so it never gets a unit.
-        IntStream.range(0, weights.length)
-                .boxed()
-                .sorted((a, b) -> Long.compare(remainders[b], remainders[a])) // stable: ties keep their order
-                .limit(left)
-                .forEach(i -> shares[i]++);
+        if (left > 0) {
+            long[] sorted = remainders.clone();
+            Arrays.sort(sorted);
+            long least = sorted[sorted.length - left];
+            for (int i = 0; i < shares.length; i++) {
+                if (remainders[i] > least) {
+                    shares[i]++;
+                    left--;
+                }
+            }
+            for (int i = 0; left > 0; i++) {
+                if (remainders[i] == least) {
+                    shares[i]++;
+                    left--;
+                }
+            }
+        }
         return shares;
     }
 }

@@ -101,7 +101,7 @@ public record Candidate(
     }
 
     boolean has(Cause cause) {
-        return exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
+        return !exclusions.isEmpty() && exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
     /** Whether the target is an unused backup or has weight 0. Such a target has no traffic to redistribute. */

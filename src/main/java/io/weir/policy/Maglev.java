@@ -2,6 +2,7 @@ package io.weir.policy;
 
 import io.weir.model.Endpoint;
 import io.weir.model.Plural;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -60,14 +61,20 @@ public final class Maglev {
             throw new IllegalArgumentException(
                     Plural.of(names.length, "target") + " with " + Plural.of(weights.length, "weight"));
         }
-        int[] order = IntStream.range(0, names.length)
-                .filter(i -> weights[i] > 0)
-                .boxed()
-                .sorted(Comparator.comparing(i -> names[i]))
-                .mapToInt(Integer::intValue)
-                .toArray();
-        int[] quotas =
-                Apportionment.of(Arrays.stream(order).map(i -> weights[i]).toArray(), size);
+        List<Integer> weighted = new ArrayList<>();
+        for (int i = 0; i < names.length; i++) {
+            if (weights[i] > 0) {
+                weighted.add(i);
+            }
+        }
+        weighted.sort((one, other) -> names[one].compareTo(names[other]));
+        int[] order = new int[weighted.size()];
+        int[] orderedWeights = new int[order.length];
+        for (int place = 0; place < order.length; place++) {
+            order[place] = weighted.get(place);
+            orderedWeights[place] = weights[order[place]];
+        }
+        int[] quotas = Apportionment.of(orderedWeights, size);
         return new Filling(size, names, order).take(quotas, order);
     }
 

@@ -87,7 +87,11 @@ public final class RoundRobinTable {
 
     /** Returns the greatest common divisor, or 1 if all numbers are 0. */
     public static int divisor(int[] numbers) {
-        return Math.max(1, Arrays.stream(numbers).reduce(0, RoundRobinTable::divisor));
+        int divisor = 0;
+        for (int number : numbers) {
+            divisor = divisor(divisor, number);
+        }
+        return Math.max(1, divisor);
     }
 
     private static int divisor(int one, int other) {

@@ -1,6 +1,6 @@
 package io.weir.policy;
 
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -43,10 +43,13 @@ public final class TableSize {
             return List.of(1);
         }
         int best = best(weights);
-        return SIZES.stream()
-                .filter(size -> size <= best && size >= weights.length)
-                .sorted(Comparator.reverseOrder())
-                .toList();
+        List<Integer> choices = new ArrayList<>();
+        for (int size : SIZES) {
+            if (size <= best && size >= weights.length) {
+                choices.addFirst(size);
+            }
+        }
+        return List.copyOf(choices);
     }
 
     /**
@@ -70,9 +73,11 @@ public final class TableSize {
                 Math.max(USUAL_MINIMUM, (long) SLOTS_PER_SHARE * weights.length),
                 Math.ceilDiv(SLOTS_PER_SHARE * total, smallest));
         int largest = weights.length > MANY_TARGETS ? LARGEST_FOR_MANY : SIZES.getLast();
-        return SIZES.stream()
-                .filter(size -> size >= wanted && size <= largest)
-                .findFirst()
-                .orElse(largest);
+        for (int size : SIZES) {
+            if (size >= wanted) {
+                return Math.min(size, largest);
+            }
+        }
+        return largest;
     }
 }

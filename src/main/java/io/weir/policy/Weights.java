@@ -4,12 +4,11 @@ import io.weir.model.Group;
 import io.weir.model.WhenNoTarget;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
 
 /** Computes each target's share of a group's new connections, and explains why the target gets that share. */
 public final class Weights {
@@ -139,14 +138,18 @@ public final class Weights {
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean isFinal = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
-        int[] parts = parts(
-                candidates,
-                anySound ? Weights::share : candidate -> isOut(candidate, isFinal) ? 0 : candidate.configured());
+        double[] exact = new double[candidates.size()];
+        DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
+        for (int i = 0; i < exact.length; i++) {
+            Candidate candidate = candidates.get(i);
+            exact[i] = anySound ? share(candidate) : isOut(candidate, isFinal) ? 0 : candidate.configured();
+            if (!candidate.isSpare()) {
+                configured.accept(candidate.configured());
+            }
+        }
+        int[] parts = parts(exact);
         boolean anyLeft = Arrays.stream(parts).anyMatch(part -> part > 0);
-        int whole = (int) Math.round(candidates.stream()
-                .filter(candidate -> !candidate.isSpare())
-                .mapToDouble(Candidate::configured)
-                .sum());
+        int whole = (int) Math.round(configured.getSum());
         int[] shares = anyLeft ? shares(parts, whole) : parts;
         Reason undisturbed = undisturbed(candidates);
         List<Effective> result = new ArrayList<>(parts.length);
@@ -195,14 +198,19 @@ public final class Weights {
      * Converts the targets' shares to integers. If all shares are integers already, they are kept, so that a healthy
      * group has exactly its configured weights. Otherwise they are scaled up before rounding, to preserve precision.
      */
-    private static int[] parts(List<Candidate> candidates, ToDoubleFunction<Candidate> share) {
-        double[] exact = candidates.stream().mapToDouble(share).toArray();
-        double sum = Arrays.stream(exact).sum();
-        boolean isWhole = sum <= FINEST && Arrays.stream(exact).allMatch(part -> part == Math.rint(part));
-        double scale = isWhole ? 1 : FINEST / sum;
-        return Arrays.stream(exact)
-                .mapToInt(part -> part == 0 ? 0 : (int) Math.max(1, Math.round(part * scale)))
-                .toArray();
+    private static int[] parts(double[] exact) {
+        DoubleSummaryStatistics all = new DoubleSummaryStatistics(); // a plain sum would round differently
+        boolean areIntegers = true;
+        for (double share : exact) {
+            all.accept(share);
+            areIntegers &= share == (long) share;
+        }
+        double scale = areIntegers && all.getSum() <= FINEST ? 1 : FINEST / all.getSum();
+        int[] parts = new int[exact.length];
+        for (int i = 0; i < parts.length; i++) {
+            parts[i] = exact[i] == 0 ? 0 : (int) Math.max(1, Math.round(exact[i] * scale));
+        }
+        return parts;
     }
 
     private static Reason reason(Candidate candidate, boolean anyLeft, WhenNoTarget whenNoTarget, Reason undisturbed) {
@@ -223,13 +231,16 @@ public final class Weights {
      * targets.
      */
     private static Reason undisturbed(List<Candidate> candidates) {
-        if (candidates.stream().anyMatch(candidate -> candidate.connectionsFactor() != 1)) {
-            return new Reason.FewestConnections();
+        Set<Cause> causes = EnumSet.noneOf(Cause.class);
+        for (Candidate candidate : candidates) {
+            if (candidate.connectionsFactor() != 1) {
+                return new Reason.FewestConnections();
+            }
+            Optional<Cause> cause = candidate.cause();
+            if (cause.isPresent() && !candidate.isSpare()) {
+                causes.add(cause.get());
+            }
         }
-        Set<Cause> causes = candidates.stream()
-                .filter(candidate -> !candidate.isSpare())
-                .flatMap(candidate -> candidate.cause().stream())
-                .collect(Collectors.toCollection(() -> EnumSet.noneOf(Cause.class)));
         return causes.isEmpty() ? new Reason.Configured() : new Reason.Redistributed(causes);
     }
 }

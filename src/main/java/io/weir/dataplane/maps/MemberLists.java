@@ -2,9 +2,7 @@ package io.weir.dataplane.maps;
 
 import io.weir.engine.image.Image;
 import io.weir.linux.bpf.MappedArray;
-import java.nio.ShortBuffer;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -34,41 +32,52 @@ final class MemberLists implements AutoCloseable {
     }
 
     /** Writes the list of targets for a Maglev table. Call this before a group starts using the table. */
-    void put(Image.Slice slice, Image.Slots contents) {
+    void put(Image.Slice slice, int[] slots, List<Integer> staying) {
         if (slice.size() < LEAST) {
             return;
         }
-        BitSet accepting = new BitSet();
-        for (int target : contents.toArray()) {
-            if (counts[target]++ == 0) {
-                accepting.set(target);
-            }
-        }
+        int[] accepting = countSlots(slots);
         short[] weights = takeWeights(accepting);
-        int[] listed = IntStream.concat(
-                        accepting.stream(), contents.staying().stream().mapToInt(Integer::intValue))
-                .toArray();
-        boolean fits = listed.length <= capacity(slice);
-        short[] list = new short[fits ? 2 + listed.length : 2];
-        list[0] = (short) (fits ? accepting.cardinality() : UNLISTED);
-        list[1] = (short) (fits ? contents.staying().size() : 0);
-        for (int i = 2; i < list.length; i++) {
-            list[i] = (short) listed[i - 2];
+        int listed = accepting.length + staying.size();
+        boolean fits = listed <= capacity(slice);
+        short[] list = new short[fits ? 2 + listed : 2];
+        list[0] = (short) (fits ? accepting.length : UNLISTED);
+        list[1] = (short) (fits ? staying.size() : 0);
+        for (int i = 0; fits && i < listed; i++) {
+            list[2 + i] = (short) (i < accepting.length ? accepting[i] : staying.get(i - accepting.length));
         }
         members.writeShorts(first(slice), list);
-        if (listed.length + accepting.cardinality() <= capacity(slice)) {
+        if (listed + accepting.length <= capacity(slice)) {
             members.writeShorts(first(slice) + list.length, weights);
         }
     }
 
+    /** Fills {@link #counts}, and returns the targets that have a slot, in ascending order. */
+    private int[] countSlots(int[] slots) {
+        int[] targets = new int[Math.min(slots.length, counts.length)];
+        int found = 0;
+        for (int target : slots) {
+            if (counts[target]++ == 0) {
+                targets[found++] = target;
+            }
+        }
+        Arrays.sort(targets, 0, found);
+        return Arrays.copyOf(targets, found);
+    }
+
     /** Returns each target's number of slots in the Maglev table, scaled to 16 bits, and resets {@link #counts}. */
-    private short[] takeWeights(BitSet targets) {
-        int divisor = Math.ceilDiv(
-                targets.stream().map(target -> counts[target]).max().orElseThrow(), UNLISTED);
-        ShortBuffer weights = ShortBuffer.allocate(targets.cardinality());
-        targets.stream().forEach(target -> weights.put((short) Math.ceilDiv(counts[target], divisor)));
-        Arrays.fill(counts, targets.nextSetBit(0), targets.length(), 0);
-        return weights.array();
+    private short[] takeWeights(int[] targets) {
+        int most = 0;
+        for (int target : targets) {
+            most = Math.max(most, counts[target]);
+        }
+        int divisor = Math.ceilDiv(most, UNLISTED);
+        short[] weights = new short[targets.length];
+        for (int i = 0; i < targets.length; i++) {
+            weights[i] = (short) Math.ceilDiv(counts[targets[i]], divisor);
+            counts[targets[i]] = 0;
+        }
+        return weights;
     }
 
     /** Returns the draining targets of a Maglev table: those that are listed as members but have no slots. */

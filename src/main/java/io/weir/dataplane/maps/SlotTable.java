@@ -38,7 +38,7 @@ final class SlotTable implements AutoCloseable {
             packed[i] = (short) targets[i];
         }
         slots.writeShorts(slice.offset(), packed);
-        members.put(slice, contents);
+        members.put(slice, targets, contents.staying());
     }
 
     /** Points a group at a Maglev table. The write is atomic, so a packet uses either the old or the new table. */
@@ -64,7 +64,7 @@ final class SlotTable implements AutoCloseable {
         for (int i = 0; i < targets.length; i++) {
             targets[i] = Short.toUnsignedInt(slots.readShort(slice.offset() + i));
         }
-        return new Image.Slots(Image.Slots.of(targets).targets(), members.staying(slice));
+        return Image.Slots.of(targets, members.staying(slice));
     }
 
     private int index(Image.GroupKey key) {

@@ -52,18 +52,66 @@ final class ConfiguredTargets {
         return removed;
     }
 
-    private static Set<Endpoint> gone(Proxy before, Optional<Proxy> after, Observed observed) {
-        List<Group> earlier = before.groups().toList();
-        List<Group> later = after.map(proxy -> proxy.groups().toList()).orElse(List.of());
-        Set<Endpoint> gone = new HashSet<>();
-        for (Group group : Alignment.missing(earlier, Alignment.of(earlier, later))) {
-            group.targets().forEach(target -> gone.addAll(TargetEndpoints.endpoints(target, observed)));
-        }
-        for (int i = 0; i < later.size() && !gone.isEmpty(); i++) {
-            for (Target target : later.get(i).targets()) {
-                TargetEndpoints.endpoints(target, observed).forEach(gone::remove);
+    /** Returns those of the given targets that {@link #of} would not list. */
+    static Set<ProxyTarget> missing(Set<ProxyTarget> targets, Desired desired, Observed observed) {
+        Map<String, Set<Endpoint>> byProxy = new HashMap<>();
+        targets.forEach(target ->
+                byProxy.computeIfAbsent(target.proxy(), _ -> new HashSet<>()).add(target.endpoint()));
+        for (Proxy proxy : desired.proxies()) {
+            Set<Endpoint> endpoints = byProxy.get(proxy.name());
+            if (endpoints != null) {
+                removeTargets(proxy.groups().toList(), endpoints, observed);
+                TargetEndpoints.former(proxy, observed).forEach(endpoints::remove);
             }
         }
+        Set<ProxyTarget> missing = new HashSet<>();
+        byProxy.forEach((proxy, endpoints) -> endpoints.forEach(left -> missing.add(new ProxyTarget(proxy, left))));
+        return missing;
+    }
+
+    private static Set<Endpoint> gone(Proxy before, Optional<Proxy> after, Observed observed) {
+        List<Group> earlier = groups(before, after);
+        List<Group> later = after.isPresent() ? groups(after.get(), Optional.of(before)) : List.of();
+        int[] positions = Alignment.of(later, earlier);
+        Set<Endpoint> gone = new HashSet<>();
+        for (int i = 0; i < positions.length; i++) {
+            if (positions[i] < 0 && !(i < later.size() && hasSameDestinations(earlier.get(i), later.get(i)))) {
+                for (Target target : earlier.get(i).targets()) {
+                    gone.addAll(TargetEndpoints.endpoints(target, observed));
+                }
+            }
+        }
+        if (!gone.isEmpty() && after.isPresent()) {
+            removeTargets(after.get().groups().toList(), gone, observed);
+        }
         return gone;
+    }
+
+    /** Returns a proxy's groups. Omits those of its routes if the other version of the proxy has the same lists. */
+    private static List<Group> groups(Proxy proxy, Optional<Proxy> other) {
+        return other.isPresent()
+                        && other.get().sourceRoutes() == proxy.sourceRoutes()
+                        && other.get().sniRoutes() == proxy.sniRoutes()
+                ? List.of(proxy.defaultGroup())
+                : proxy.groups().toList();
+    }
+
+    private static boolean hasSameDestinations(Group one, Group other) {
+        List<Target> targets = one.targets();
+        boolean isSame = targets.size() == other.targets().size();
+        for (int i = 0; isSame && i < targets.size(); i++) {
+            isSame = targets.get(i).destination().equals(other.targets().get(i).destination());
+        }
+        return isSame;
+    }
+
+    private static void removeTargets(List<Group> groups, Set<Endpoint> endpoints, Observed observed) {
+        for (int i = 0; i < groups.size() && !endpoints.isEmpty(); i++) {
+            for (Target target : groups.get(i).targets()) {
+                for (Endpoint endpoint : TargetEndpoints.endpoints(target, observed)) {
+                    endpoints.remove(endpoint);
+                }
+            }
+        }
     }
 }

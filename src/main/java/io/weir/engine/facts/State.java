@@ -132,13 +132,14 @@ public record State(
 
     public State with(Desired other) {
         State changed = configured(other);
+        Set<String> checked = checked(other);
         Set<String> unchecked = desired.map(State::checked).orElseGet(HashSet::new);
-        unchecked.removeAll(checked(other));
+        unchecked.removeAll(checked);
         if (!unchecked.isEmpty()) {
             changed = changed.with(changed.checks.only(
                     target -> !unchecked.contains(target.proxy()) || !checks.is(target, HealthTrack.Status.UNKNOWN)));
         }
-        if (checked(other).isEmpty()) {
+        if (checked.isEmpty()) {
             return changed;
         }
         return changed.withUnchecked(desired.map(before -> ConfiguredTargets.removed(other, before, observed))
@@ -217,11 +218,12 @@ public record State(
     }
 
     /**
-     * Lists all targets. For a host name, this includes the addresses that it resolved to earlier. Returns empty until
-     * the configuration is known.
+     * Returns those of the given targets that are not configured. The addresses that a host name resolved to earlier
+     * count as configured. Returns none until the configuration is known.
      */
-    public Optional<Set<ProxyTarget>> configuredTargets() {
-        return desired.map(known -> ConfiguredTargets.of(known, observed));
+    public Set<ProxyTarget> unconfigured(Set<ProxyTarget> targets) {
+        return desired.map(known -> ConfiguredTargets.missing(targets, known, observed))
+                .orElse(Set.of());
     }
 
     /** Discards the runtime state of targets that are no longer configured. */

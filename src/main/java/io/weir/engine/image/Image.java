@@ -67,11 +67,15 @@ public record Image(
     public record Slots(List<Integer> targets, List<Integer> staying) {
         public Slots {
             targets = PackedIndices.copyOf(targets);
-            staying = staying.stream().sorted().toList();
+            staying = staying.isEmpty() ? List.of() : staying.stream().sorted().toList();
         }
 
         public static Slots of(int... targets) {
-            return new Slots(new PackedIndices(targets.clone()), List.of());
+            return of(targets, List.of());
+        }
+
+        public static Slots of(int[] targets, List<Integer> staying) {
+            return new Slots(new PackedIndices(targets.clone()), staying);
         }
 
         public int[] toArray() {
@@ -105,6 +109,22 @@ public record Image(
 
         private static int portBits(PortRange block) {
             return Character.SIZE - Integer.numberOfTrailingZeros(block.last() - block.first() + 1);
+        }
+
+        /** Implemented by hand, because the equals method that Java generates for a record is slower. */
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof ServiceKey key
+                    && port == key.port
+                    && portBits == key.portBits
+                    && interfaceIndex == key.interfaceIndex
+                    && protocol == key.protocol
+                    && address.equals(key.address);
+        }
+
+        @Override
+        public int hashCode() {
+            return ((address.hashCode() * 31 + interfaceIndex) * 31 + port) * 31 + protocol.ordinal();
         }
 
         public PortRange ports() {

@@ -2,13 +2,14 @@ package io.weir.engine.image;
 
 import io.weir.engine.image.Image.GroupKey;
 import io.weir.engine.image.Image.Slice;
+import io.weir.model.IpAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
@@ -25,27 +26,31 @@ public final class ImageDiff {
     private static final Comparator<GroupKey> GROUPS =
             Comparator.comparing(GroupKey::group).thenComparing(GroupKey::family);
 
-    /**
-     * Orders routes so that the most specific is added first and removed last. Otherwise a wildcard route would briefly
-     * get connections that belong to the more specific route.
-     */
-    private static final Comparator<Image.Match> PRECEDENCE = Comparator.comparingInt(match -> switch (match) {
-        case Image.SniKey key -> key.name().startsWith("*") ? 1 : 0;
-        case Image.RouteKey _ -> 2;
-    });
+    private static final Comparator<Image.ServiceKey> SERVICES = Comparator.comparing(
+                    (Image.ServiceKey key) -> key.address().orElse(null),
+                    Comparator.nullsFirst(Comparator.<IpAddress>naturalOrder()))
+            .thenComparingInt(Image.ServiceKey::interfaceIndex)
+            .thenComparingInt(Image.ServiceKey::port)
+            .thenComparingInt(Image.ServiceKey::portBits)
+            .thenComparing(Image.ServiceKey::protocol);
 
     private final Image installed;
     private final Image image;
     private final List<Write> writes = new ArrayList<>();
 
-    /** Caches each key's toString(). Otherwise, sorting 10,000 routes would rebuild the text in every comparison. */
-    private final Map<Object, String> texts = new IdentityHashMap<>();
+    private final Map<Image.ServiceKey, Image.Service> newServices;
+    private final Map<Image.Match, Image.Route> newRoutes;
 
-    private final Comparator<Object> byText = Comparator.comparing(key -> texts.computeIfAbsent(key, Object::toString));
+    /** The numbers of the target groups that new or changed listeners and routes use. */
+    private final Set<Integer> next = new HashSet<>();
 
     private ImageDiff(Image installed, Image image) {
         this.installed = installed;
         this.image = image;
+        this.newServices = changed(installed.services(), image.services());
+        this.newRoutes = changed(installed.routes(), image.routes());
+        newServices.values().forEach(service -> next.add(service.group()));
+        newRoutes.values().forEach(route -> next.add(route.group()));
     }
 
     public static List<Write> diff(Image installed, Image image) {
@@ -59,14 +64,11 @@ public final class ImageDiff {
         if (!installed.parameters().equals(image.parameters())) {
             writes.add(new Write.PutParameters(image.parameters()));
         }
-        puts(installed.targets(), image.targets(), Comparator.naturalOrder(), Write.PutTarget::new);
-        puts(
-                installed.slots(),
-                image.slots(),
+        puts(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
+        puts(changed(installed.slots(), image.slots()),
                 Comparator.comparing(Slice::offset).thenComparing(Slice::size),
                 Write.PutSlots::new);
-        puts(installed.groups(), image.groups(), GROUPS, Write.PutGroup::new);
-        Set<Integer> next = groupsOfNewUsers();
+        puts(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
         // A group may still have an obsolete Maglev table for IPv4 or IPv6. Remove that table now if a new listener or
         // route is about to use the group. Otherwise new connections could be sent to the table's old targets.
         removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> next.contains(key.group()));
@@ -77,27 +79,21 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, before | bits));
             }
         });
-        puts(installed.routes(), image.routes(), PRECEDENCE.thenComparing(byText), ImageDiff::put);
-        puts(installed.services(), image.services(), byText, Write.PutService::new);
-        puts(installed.hooks(), image.hooks(), Comparator.naturalOrder(), Write.Attach::new);
+        puts(newRoutes, routeOrder(1), ImageDiff::put);
+        puts(newServices, SERVICES, Write.PutService::new);
+        puts(changed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), Write.Attach::new);
     }
 
     private void removals() {
         removes(installed.hooks(), image.hooks(), Comparator.naturalOrder(), Write.Detach::new, _ -> true);
-        removes(installed.services(), image.services(), byText, Write.RemoveService::new, _ -> true);
-        removes(
-                installed.routes(),
-                image.routes(),
-                PRECEDENCE.reversed().thenComparing(byText),
-                ImageDiff::removal,
-                _ -> true);
+        removes(installed.services(), image.services(), SERVICES, Write.RemoveService::new, _ -> true);
+        removes(installed.routes(), image.routes(), routeOrder(-1), ImageDiff::removal, _ -> true);
         new TreeMap<>(SharedMap.without(installed.ports(), image.ports())).forEach((port, before) -> {
             int bits = image.ports().getOrDefault(port, 0);
             if ((before & ~bits) != 0) {
                 writes.add(new Write.PutPort(port, bits));
             }
         });
-        Set<Integer> next = groupsOfNewUsers();
         removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> !next.contains(key.group()));
         new TreeMap<>(SharedMap.without(installed.targets(), image.targets())).forEach((index, endpoint) -> {
             if (!image.targets().containsKey(index)) {
@@ -106,11 +102,12 @@ public final class ImageDiff {
         });
     }
 
-    private <K, V> void puts(
-            Map<K, V> before, Map<K, V> after, Comparator<? super K> order, BiFunction<K, V, Write> write) {
-        changed(before, after).entrySet().stream()
-                .sorted(Map.Entry.comparingByKey(order))
-                .forEach(entry -> writes.add(write.apply(entry.getKey(), entry.getValue())));
+    private <K, V> void puts(Map<K, V> entries, Comparator<? super K> order, BiFunction<K, V, Write> write) {
+        List<K> keys = new ArrayList<>(entries.keySet());
+        keys.sort(order);
+        for (K key : keys) {
+            writes.add(write.apply(key, Objects.requireNonNull(entries.get(key))));
+        }
     }
 
     /** Returns the entries of {@code after} that are missing from {@code before} or have a different value there. */
@@ -124,12 +121,28 @@ public final class ImageDiff {
         return changed;
     }
 
-    /** Finds the new or changed listeners and routes, and returns the numbers of their target groups. */
-    private Set<Integer> groupsOfNewUsers() {
-        Set<Integer> groups = new HashSet<>();
-        changed(installed.services(), image.services()).values().forEach(service -> groups.add(service.group()));
-        changed(installed.routes(), image.routes()).values().forEach(route -> groups.add(route.group()));
-        return groups;
+    /**
+     * Ranks routes so that the most specific is added first and removed last. Otherwise a wildcard route would briefly
+     * get connections that belong to the more specific route.
+     */
+    private static int precedence(Image.Match match) {
+        return match instanceof Image.SniKey key ? key.name().startsWith("*") ? 1 : 0 : 2;
+    }
+
+    /** @param direction 1 for the order of additions, and -1 for the order of removals */
+    private static Comparator<Image.Match> routeOrder(int direction) {
+        return (one, other) -> {
+            int byPrecedence = direction * (precedence(one) - precedence(other));
+            int byProxy = byPrecedence != 0 ? byPrecedence : Integer.compare(one.proxy(), other.proxy());
+            if (byProxy != 0) {
+                return byProxy;
+            }
+            if (one instanceof Image.RouteKey first && other instanceof Image.RouteKey second) {
+                int byAddress = first.source().address().compareTo(second.source().address());
+                return byAddress != 0 ? byAddress : second.source().prefixLength() - first.source().prefixLength();
+            }
+            return ((Image.SniKey) one).name().compareTo(((Image.SniKey) other).name());
+        };
     }
 
     private static Write put(Image.Match match, Image.Route route) {

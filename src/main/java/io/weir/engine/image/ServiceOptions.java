@@ -14,10 +14,10 @@ import io.weir.model.WhenNoName;
 import io.weir.model.WhenNoTarget;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -123,9 +123,12 @@ public record ServiceOptions(
     }
 
     public static ServiceOptions of(Proxy proxy, Protocol protocol, Settings settings) {
-        Set<Flag> flags = Stream.of(Flag.values())
-                .filter(flag -> applies(flag, proxy, protocol, settings))
-                .collect(Collectors.toSet());
+        Set<Flag> flags = EnumSet.noneOf(Flag.class);
+        for (Flag flag : Flag.values()) {
+            if (applies(flag, proxy, protocol, settings)) {
+                flags.add(flag);
+            }
+        }
         Duration helloTimeout = proxy.option(ProxyOption.HELLO_TIMEOUT)
                 .orElse(flags.contains(Flag.REJECT_UNNAMED) ? HELLO_TIMEOUT_BEFORE_REJECT : HELLO_TIMEOUT);
         return new ServiceOptions(
@@ -152,15 +155,14 @@ public record ServiceOptions(
     }
 
     private static boolean applies(Flag flag, Proxy proxy, Protocol protocol, Settings settings) {
-        Algorithm algorithm = proxy.algorithm(settings);
         return switch (flag) {
             case ROUTES -> !proxy.sourceRoutes().isEmpty();
             case PERSISTENT ->
-                proxy.sessionPersistence() || applies(Flag.STORED, proxy, protocol, settings) && algorithm.hashes();
+                proxy.sessionPersistence() || applies(Flag.STORED, proxy, protocol, settings) && proxy.algorithm(settings).hashes();
             case LOCAL -> proxy.listen().isLocal();
             case LOCAL_CLIENTS -> proxy.listen().isLocal() && proxy.option(ProxyOption.LOCAL_CLIENTS);
-            case ROUND_ROBIN -> algorithm == Algorithm.ROUND_ROBIN;
-            case LEAST -> algorithm == Algorithm.LEAST_CONNECTIONS;
+            case ROUND_ROBIN -> proxy.algorithm(settings) == Algorithm.ROUND_ROBIN;
+            case LEAST -> proxy.algorithm(settings) == Algorithm.LEAST_CONNECTIONS;
             case STORED -> proxy.option(ProxyOption.STORED_PERSISTENCE).isPresent();
             case ACCESS -> !AccessList.of(proxy).equals(AccessList.NONE);
             case HAS_VIP -> proxy.listen().address().isPresent();

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -95,9 +96,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return new AbstractSet<>() {
             @Override
             public Iterator<Entry<K, V>> iterator() {
-                return pieces.stream()
-                        .flatMap(piece -> Collections.unmodifiableMap(piece).entrySet().stream())
-                        .iterator();
+                return new Entries();
             }
 
             @Override
@@ -105,6 +104,28 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
                 return size;
             }
         };
+    }
+
+    private final class Entries implements Iterator<Entry<K, V>> {
+
+        private final Iterator<Map<K, V>> remaining = pieces.iterator();
+        private Iterator<Entry<K, V>> current = Collections.emptyIterator();
+
+        @Override
+        public boolean hasNext() {
+            while (!current.hasNext() && remaining.hasNext()) {
+                current = remaining.next().entrySet().iterator();
+            }
+            return current.hasNext();
+        }
+
+        @Override
+        public Entry<K, V> next() {
+            if (!hasNext()) {
+                throw new NoSuchElementException();
+            }
+            return Entry.copyOf(current.next());
+        }
     }
 
     /** A mutable copy of a {@link SharedMap}, which copies parts of the original only when they are written. */
@@ -127,9 +148,10 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
 
         @Nullable
         public V put(K key, V value) {
-            V old = get(key);
-            if (!value.equals(old)) {
-                owned(piece(key)).put(key, value);
+            int piece = piece(key);
+            V old = pieces.get(piece).get(key);
+            if (old == null || !value.equals(old)) {
+                owned(piece).put(key, value);
                 size += old == null ? 1 : 0;
             }
             return old;

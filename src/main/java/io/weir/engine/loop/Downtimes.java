@@ -58,11 +58,10 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Forget the targets that were removed from the configuration. That needs the list of all configured targets,
-        // which is slow to build, so a cheap test comes first. A removed target loses its health result. If every
-        // target in "periods" still has a result, none of them was removed.
+        // Forget the targets that were removed from the configuration. Finding them is slow, so a cheap test comes first.
+        // A removed target loses its health result. If every target in "periods" still has a result, none was removed.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
-            after.configuredTargets().ifPresent(periods.keySet()::retainAll);
+            after.unconfigured(periods.keySet()).forEach(periods::remove);
         }
     }
 

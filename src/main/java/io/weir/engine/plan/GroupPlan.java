@@ -24,13 +24,12 @@ import io.weir.policy.Weights;
 import io.weir.policy.Weights.Effective;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 
 /**
  * The effective weights of a group's targets, and the Maglev tables that they need.
@@ -68,7 +67,12 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
 
         /** Whether all weights are zero, so that the target group needs no lookup table. */
         boolean isEmpty() {
-            return members.stream().allMatch(member -> member.weight() == 0);
+            for (Member member : members) {
+                if (member.weight() != 0) {
+                    return false;
+                }
+            }
+            return true;
         }
     }
 
@@ -219,20 +223,24 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             List<Place> places, Function<Endpoint, Family> clientFamily, WeightInputs weighing) {
         Effective[] effective = new Effective[places.size()];
         for (Family family : Family.values()) {
-            int[] members = IntStream.range(0, effective.length)
-                    .filter(i -> places.get(i).endpoint().map(clientFamily).orElse(family) == family)
-                    .toArray();
-            if (members.length == 0) {
+            int[] members = new int[effective.length];
+            List<Backups.Member> all = new ArrayList<>();
+            List<UnhealthyOrigin> doubts = new ArrayList<>();
+            for (int i = 0; i < effective.length; i++) {
+                Place place = places.get(i);
+                if (place.endpoint().map(clientFamily).orElse(family) == family) {
+                    members[all.size()] = i;
+                    all.add(place.member());
+                    doubts.add(place.member().doubt());
+                }
+            }
+            if (all.isEmpty()) {
                 continue;
             }
-            List<Backups.Member> all =
-                    Arrays.stream(members).mapToObj(i -> places.get(i).member()).toList();
-            List<Candidate> group = UnhealthyOrigin.readmitted(
-                    weighing.backups().applied(all),
-                    all.stream().map(Backups.Member::doubt).toList(),
-                    weighing.whenNoTarget());
+            List<Candidate> group =
+                    UnhealthyOrigin.readmitted(weighing.backups().applied(all), doubts, weighing.whenNoTarget());
             List<Effective> shares = Weights.effective(group, weighing.whenNoTarget());
-            for (int i = 0; i < members.length; i++) {
+            for (int i = 0; i < all.size(); i++) {
                 if (effective[members[i]] == null || isLast(effective[members[i]])) {
                     effective[members[i]] = shares.get(i);
                 }
@@ -247,9 +255,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
 
     /** Whether the endpoint is usable. A link-local address is usable only if its interface exists. */
     static boolean isReachable(Endpoint endpoint, State state) {
-        return endpoint.zone()
-                .map(zone -> state.links().map(links -> links.containsKey(zone)).orElse(false))
-                .orElse(true);
+        return endpoint.zone().isEmpty()
+                || state.links().orElse(Map.of()).containsKey(endpoint.zone().get());
     }
 
     /** Collects the weights for the IPv4 or IPv6 table. An endpoint listed twice gets the sum of its weights. */
@@ -261,7 +268,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 sorted.add(target);
             }
         }
-        sorted.sort(Comparator.comparing(PlannedTarget::place)); // usually already sorted, so this is cheap
+        sorted.sort((one, other) -> one.place().compareTo(other.place())); // usually already sorted, so this is cheap
         int[] configured = new int[sorted.size()];
         List<Member> members = new ArrayList<>();
         int different = 0;
@@ -278,13 +285,18 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 members.add(new Member(place, effective));
             }
         }
-        List<Integer> sizes = members.isEmpty() ? List.of() : TableSize.choices(Arrays.copyOf(configured, different));
-        int[] weights = members.stream().mapToInt(Member::weight).toArray();
-        if (order == TableOrder.ROUND_ROBIN && !members.isEmpty()) {
+        if (members.isEmpty()) {
+            return new TableDemand(List.of(), List.of(), order);
+        }
+        List<Integer> sizes = TableSize.choices(Arrays.copyOf(configured, different));
+        int[] weights = Member.weights(members);
+        if (order == TableOrder.ROUND_ROBIN) {
             sizes = RoundRobinTable.sizes(weights, sizes);
         }
         int divisor = RoundRobinTable.divisor(weights); // weights in the same proportion need the same table
-        members.replaceAll(member -> new Member(member.endpoint(), member.weight() / divisor));
+        if (divisor > 1) {
+            members.replaceAll(member -> new Member(member.endpoint(), member.weight() / divisor));
+        }
         return new TableDemand(List.copyOf(members), sizes, order);
     }
 }

@@ -7,6 +7,7 @@ import io.weir.engine.image.SharedMap;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.PortRange;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * The ids that targets, Maglev tables, groups and proxies have in the BPF maps, including freed ids that must not be
@@ -92,13 +92,23 @@ public record Ids(
     /** The inputs of a Maglev table. A member with weight zero gets no table slot, but keeps its existing UDP flows. */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
-    public record Member(Endpoint endpoint, int weight) {}
+    public record Member(Endpoint endpoint, int weight) {
+
+        static int[] weights(List<Member> members) {
+            int[] weights = new int[members.size()];
+            for (int i = 0; i < weights.length; i++) {
+                weights[i] = members.get(i).weight();
+            }
+            return weights;
+        }
+    }
 
     /** A Maglev table with its reference count. {@code keys} lists the different inputs that all yield this table. */
     public record TableUse(Slots slots, List<TableKey> keys, int uses) {
         TableUse with(TableKey key) {
-            return new TableUse(
-                    slots, Stream.concat(keys.stream(), Stream.of(key)).toList(), uses);
+            List<TableKey> all = new ArrayList<>(keys);
+            all.add(key);
+            return new TableUse(slots, List.copyOf(all), uses);
         }
 
         TableUse plus(int more) {

@@ -23,6 +23,7 @@ import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import java.util.BitSet;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -90,11 +91,14 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     Map<ServiceKey, Service> services(Settings settings) {
         SharedMap.Edit<ServiceKey, Service> edit =
                 SharedMap.copyOf(base.services()).edit();
-        parts.proxies().removed().forEach(part -> part.listeners().forEach(edit::remove));
+        // Remove only the listeners that are gone, so that unchanged entries stay shared with the previous image.
+        Set<ServiceKey> gone = new HashSet<>();
+        parts.proxies().removed().forEach(part -> gone.addAll(part.listeners()));
         for (ProxyPart part : parts.proxies().added()) {
             int group = groups.of(part.defaultGroup().kind());
             Map<Protocol, Service> byProtocol = new EnumMap<>(Protocol.class);
             for (ServiceKey key : part.listeners()) {
+                gone.remove(key);
                 edit.put(
                         key,
                         byProtocol.computeIfAbsent(
@@ -103,6 +107,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
                                         part.number(), group, ServiceOptions.of(part.proxy(), protocol, settings))));
             }
         }
+        gone.forEach(edit::remove);
 
         Map<ServiceKey, Service> all = edit.done();
         requireRoom(all.size(), SERVICES, "listeners");

@@ -1,6 +1,5 @@
 package io.weir.engine.plan;
 
-import io.weir.engine.GroupName;
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.Steering;
 import io.weir.model.ControlPlane;
@@ -13,6 +12,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
+import io.weir.model.Target;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -100,8 +100,9 @@ public record ObservedChanges(
                 || sources && proxy.translatesSource()
                 || concernsListener(proxy)
                 || concerns(proxy.defaultGroup())
-                || proxy.sourceRoutes().stream().anyMatch(this::concerns)
-                || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group()));
+                || !(links.isEmpty() && hosts.isEmpty())
+                        && (proxy.sourceRoutes().stream().anyMatch(this::concerns)
+                                || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group())));
     }
 
     /** Whether an interface change affects the proxy's listener. Only listeners without a fixed VIP are affected. */
@@ -118,16 +119,19 @@ public record ObservedChanges(
     }
 
     /** Whether the group's targets or weights may have changed. */
-    boolean touches(GroupName name, Group group) {
-        return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(name.proxy(), group);
+    boolean touches(String proxy, Group group) {
+        return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
     }
 
     /** Whether the weight of a target in the group may have changed. Always true if the group uses host names. */
     private boolean mayHaveChanged(String proxy, Group group) {
-        return group.targets().stream().anyMatch(target -> switch (target.destination()) {
-            case Destination.Fixed fixed -> targets.contains(new ProxyTarget(proxy, fixed.endpoint()));
-            case Destination.Named _ -> true;
-        });
+        for (Target target : group.targets()) {
+            if (!(target.destination() instanceof Destination.Fixed fixed)
+                    || targets.contains(new ProxyTarget(proxy, fixed.endpoint()))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean concerns(Group group) {

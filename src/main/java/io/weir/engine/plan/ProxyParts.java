@@ -110,6 +110,7 @@ final class ProxyParts {
         private final int number;
         private final Optional<ProxyPart> before;
         private final List<ServiceKey> listeners;
+        private final int portBits;
         private final WeightInputs weighing;
 
         /** Whether a setting that affects weights has changed, so that even unchanged groups must be recomputed. */
@@ -132,6 +133,7 @@ final class ProxyParts {
                             last -> !WeightInputs.of(last.proxy(), settings).equals(weighing))
                     .isPresent();
             this.listeners = ProxyNumbers.serviceKeys(proxy, state);
+            this.portBits = PortBits.target(proxy.listen().protocols());
         }
 
         ProxyPart part() {
@@ -168,14 +170,15 @@ final class ProxyParts {
                                     && last.listeners().isEmpty() == listeners.isEmpty()
                                     && !last.hasHosts())
                             .isPresent();
-            boolean holds =
-                    sameKeys && !hasNewWeightInputs && difference.isNone(); // if true, unchanged routes are reused
+            boolean mayReuse = sameKeys && !hasNewWeightInputs;
             List<RoutePart.OfSource> made = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
                 if (positions[i] < 0) {
                     made.add(route(proxy.sourceRoutes().get(i), Optional.empty(), sameKeys));
                 } else {
                     RoutePart.OfSource last = all.get(positions[i]);
+                    boolean holds =
+                            mayReuse && !difference.touches(proxy.name(), last.route().group());
                     made.add(holds ? last : route(last.route(), Optional.of(last), sameKeys));
                 }
             }
@@ -239,12 +242,17 @@ final class ProxyParts {
         }
 
         private List<RouteKey> keys(List<Cidr> prefixes) {
-            return listeners.isEmpty()
-                    ? List.of()
-                    : prefixes.stream()
-                            .map(prefix -> new RouteKey(number, prefix))
-                            .filter(keys::add)
-                            .toList();
+            if (listeners.isEmpty()) {
+                return List.of();
+            }
+            List<RouteKey> own = new ArrayList<>(prefixes.size());
+            for (Cidr prefix : prefixes) {
+                RouteKey key = new RouteKey(number, prefix);
+                if (keys.add(key)) {
+                    own.add(key);
+                }
+            }
+            return List.copyOf(own);
         }
 
         /**
@@ -267,18 +275,21 @@ final class ProxyParts {
                     && last.isPresent()
                     && last.get().group() == group
                     && last.get().persistent() == persistent
-                    && !difference.touches(name, group)) {
+                    && !difference.touches(proxy.name(), group)) {
                 return last.get();
             }
             last.ifPresent(groups.removed()::add);
-            GroupPlan plan = (persistent ? persistentPlans : plans)
-                    .computeIfAbsent(
-                            group, key -> GroupPlan.of(key, proxy, weighing, weighing.order(persistent), state));
+            Map<Group, GroupPlan> known = persistent ? persistentPlans : plans;
+            GroupPlan plan = known.get(group);
+            if (plan == null) {
+                plan = GroupPlan.of(group, proxy, weighing, weighing.order(persistent), state);
+                known.put(group, plan);
+            }
             try {
                 int[] indices = claim(plan);
                 GroupKind kind = served ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
                 GroupPart part =
-                        new GroupPart(group, persistent, indices, kind, SnapshotBuilder.targets(plan, this::index));
+                        new GroupPart(group, persistent, withoutZeros(indices), kind, SnapshotBuilder.targets(plan, indices));
                 groups.added().add(part);
                 return part;
             } catch (RefusedException noRoom) {
@@ -290,24 +301,39 @@ final class ProxyParts {
             return tables.of(SteeredTables.applied(demand, state.steering().getOrDefault(proxy.name(), Steering.NONE)));
         }
 
-        private int index(Endpoint endpoint) {
-            return targets.isKnown(endpoint) ? targets.index(endpoint) : 0;
-        }
-
-        /** Allocates indices for a group's targets. Skips new link-local targets whose interface does not exist. */
+        /**
+         * Returns the index of each of a group's targets, and allocates the missing ones. An unresolved target gets 0,
+         * and so does a new link-local target whose interface does not exist.
+         */
         private int[] claim(GroupPlan plan) {
-            int bits = PortBits.target(proxy.listen().protocols());
-            int[] indices = plan.targets().stream()
-                    .flatMap(target -> target.endpoint().stream())
-                    .filter(endpoint -> GroupPlan.isReachable(endpoint, state) || targets.isKnown(endpoint))
-                    .mapToInt(endpoint -> targets.claim(endpoint, bits))
-                    .toArray();
+            int[] indices = new int[plan.targets().size()];
+            for (int i = 0; i < indices.length; i++) {
+                Endpoint endpoint = plan.targets().get(i).endpoint().orElse(null);
+                if (endpoint != null && (GroupPlan.isReachable(endpoint, state) || targets.isKnown(endpoint))) {
+                    indices[i] = targets.claim(endpoint, portBits);
+                }
+            }
             for (PortRange ports : proxy.listen().ports()) {
                 Set<Integer> behind = claimed.computeIfAbsent(ports, absent -> new HashSet<>());
-                Arrays.stream(indices).forEach(behind::add);
+                for (int index : indices) {
+                    if (index != 0) {
+                        behind.add(index);
+                    }
+                }
             }
             return indices;
         }
+    }
+
+    private static int[] withoutZeros(int[] indices) {
+        int[] kept = new int[indices.length];
+        int count = 0;
+        for (int index : indices) {
+            if (index != 0) {
+                kept[count++] = index;
+            }
+        }
+        return Arrays.copyOf(kept, count);
     }
 
     /** Returns the {@code :max-connections} limit of each of a proxy's targets, by target index. */
@@ -315,8 +341,12 @@ final class ProxyParts {
             GroupPart defaultGroup, List<RoutePart.OfSource> routes, List<RoutePart.OfName> named) {
         Map<Integer, Integer> limits = new HashMap<>(defaultGroup.limits());
         for (List<? extends RoutePart> some : List.of(routes, named)) {
-            some.forEach(
-                    route -> route.group().limits().forEach((index, limit) -> limits.merge(index, limit, Math::min)));
+            for (RoutePart route : some) {
+                Map<Integer, Integer> own = route.group().limits();
+                if (!own.isEmpty()) {
+                    own.forEach((index, limit) -> limits.merge(index, limit, Math::min));
+                }
+            }
         }
         return limits;
     }

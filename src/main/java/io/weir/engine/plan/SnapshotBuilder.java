@@ -8,7 +8,6 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Dataplane;
-import io.weir.model.Endpoint;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import java.util.ArrayList;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.ToIntFunction;
 
 public final class SnapshotBuilder {
 
@@ -50,16 +48,19 @@ public final class SnapshotBuilder {
                 MappedList.of(sniRoutes, RoutePart.OfName::status));
     }
 
-    /** @param index returns a target's index in the BPF map, or 0 if it has none */
-    static List<TargetStatus> targets(GroupPlan plan, ToIntFunction<Endpoint> index) {
-        List<TargetStatus> targets = plan.targets().stream()
-                .map(target -> new TargetStatus(
-                        target.target(),
-                        target.endpoint(),
-                        target.endpoint().map(index::applyAsInt).orElse(0),
-                        target.effective().weight(),
-                        target.effective().reason()))
-                .toList();
+    /** @param indices the index of each of the plan's targets in the BPF map, or 0 if it has none */
+    static List<TargetStatus> targets(GroupPlan plan, int[] indices) {
+        TargetStatus[] statuses = new TargetStatus[indices.length];
+        for (int i = 0; i < indices.length; i++) {
+            GroupPlan.PlannedTarget target = plan.targets().get(i);
+            statuses[i] = new TargetStatus(
+                    target.target(),
+                    target.endpoint(),
+                    indices[i],
+                    target.effective().weight(),
+                    target.effective().reason());
+        }
+        List<TargetStatus> targets = List.of(statuses);
         return plan.backups().isEmpty() ? targets : BackupMarks.attach(targets, plan.backups());
     }
 

@@ -13,6 +13,7 @@ import io.weir.engine.plan.Ids.TableUse;
 import io.weir.model.Endpoint;
 import io.weir.policy.Maglev;
 import io.weir.policy.RoundRobinTable;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -133,23 +134,26 @@ final class TableNumbers {
 
     private Slots filled(TableDemand demand, int size) {
         List<Member> members = demand.members();
-        List<Endpoint> endpoints = members.stream().map(Member::endpoint).toList();
-        int[] weights = members.stream().mapToInt(Member::weight).toArray();
+        List<Endpoint> endpoints = new ArrayList<>(members.size());
+        int[] weights = Member.weights(members);
+        int[] targets = new int[weights.length];
+        List<Integer> staying = new ArrayList<>();
+        for (int i = 0; i < targets.length; i++) {
+            endpoints.add(members.get(i).endpoint());
+            targets[i] = indices.applyAsInt(endpoints.get(i));
+            if (weights[i] == 0) {
+                staying.add(targets[i]);
+            }
+        }
         int[] positions = switch (demand.order()) {
             case BY_ENDPOINT -> Maglev.slots(Maglev.names(endpoints), weights, size);
             case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
             case ROUND_ROBIN -> RoundRobinTable.slots(weights, size);
         };
-        int[] targets = members.stream().map(Member::endpoint).mapToInt(indices).toArray();
         for (int slot = 0; slot < positions.length; slot++) {
             positions[slot] = targets[positions[slot]];
         }
-        return new Slots(
-                Slots.of(positions).targets(),
-                members.stream()
-                        .filter(member -> member.weight() == 0)
-                        .map(member -> indices.applyAsInt(member.endpoint()))
-                        .toList());
+        return Slots.of(positions, staying);
     }
 
     void claim(GroupKind kind) {

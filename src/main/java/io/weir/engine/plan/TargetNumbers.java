@@ -48,7 +48,9 @@ final class TargetNumbers {
         int index = before == null ? free(endpoint) : before.index();
         int bits = before == null ? portBits : portBits | before.portBits();
         uses.add(index, 1);
-        targets.put(endpoint, new TargetId(index, bits, Ids.IN_USE));
+        if (before == null || before.portBits() != bits || before.idleSince() != Ids.IN_USE) {
+            targets.put(endpoint, new TargetId(index, bits, Ids.IN_USE));
+        }
         count(endpoint.port(), before == null ? 0 : before.portBits(), bits);
         if (before == null) {
             endpoints.put(index, endpoint);

@@ -51,6 +51,8 @@ class ConfiguredTargetsTest {
         Desired later = desired(after, earlier);
         Set<ProxyTarget> gone = new HashSet<>(ConfiguredTargets.of(earlier, Observed.NOTHING));
         gone.removeAll(ConfiguredTargets.of(later, Observed.NOTHING));
+        assertThat(ConfiguredTargets.missing(ConfiguredTargets.of(earlier, Observed.NOTHING), later, Observed.NOTHING))
+                .isEqualTo(gone);
         assertThat(ConfiguredTargets.removed(earlier, later, Observed.NOTHING))
                 .isEqualTo(gone)
                 .extracting(stray -> stray.proxy() + " " + octet(stray.endpoint()))
