@@ -14,6 +14,7 @@ import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
+import io.weir.model.Target;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.SharedFact;
 import io.weir.probe.CheckResult;
@@ -85,7 +86,7 @@ final class TargetChecks implements AutoCloseable {
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         // Most updates only change a target's health, so the list of checks can usually be reused.
-        Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot)
+        Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot, settings)
                 ? configured
                 : probes(snapshot.proxies(), settings, engine.state().observed());
         probes = probes.equals(configured) ? configured : probes; // reuse the old map to speed up later equals()
@@ -106,16 +107,41 @@ final class TargetChecks implements AutoCloseable {
         checkReported(results);
     }
 
-    /**
-     * Whether the current health checks can be reused. They must be rebuilt if the configuration has changed. They must
-     * also be rebuilt if a proxy uses host names and its status has changed, because the names may have new addresses.
-     */
-    private boolean hasSameChecks(Snapshot snapshot) {
+    private boolean hasSameChecks(Snapshot snapshot, Settings settings) {
+        List<ProxyStatus> before = seen.proxies();
         List<ProxyStatus> after = snapshot.proxies();
-        return snapshot.desired().equals(seen.desired())
-                && IntStream.range(0, after.size())
-                        .allMatch(i -> seen.proxies().get(i) == after.get(i)
-                                || after.get(i).proxy().names().findAny().isEmpty());
+        return snapshot.settings().equals(seen.settings())
+                && before.size() == after.size()
+                && IntStream.range(0, after.size()).allMatch(i -> hasSameChecks(before.get(i), after.get(i), settings));
+    }
+
+    /**
+     * Whether a proxy's health checks can be reused, because at most its weights have changed. If a proxy uses host
+     * names, any change of its status counts, because the names may have new addresses.
+     */
+    private static boolean hasSameChecks(ProxyStatus before, ProxyStatus after, Settings settings) {
+        Proxy old = before.proxy();
+        Proxy proxy = after.proxy();
+        if (before == after || !old.isChecked(settings) && !proxy.isChecked(settings)) {
+            return true;
+        }
+        return proxy.names().findAny().isEmpty() && (old == proxy || isReweighted(old, proxy));
+    }
+
+    /** Whether two proxies have the same settings and the same targets in the same order, apart from the weights. */
+    static boolean isReweighted(Proxy before, Proxy after) {
+        List<Target> earlier = before.targets().toList();
+        List<Target> later = after.targets().toList();
+        boolean isSame = earlier.size() == later.size();
+        for (int i = 0; isSame && i < later.size(); i++) {
+            isSame = earlier.get(i).destination().equals(later.get(i).destination())
+                    && earlier.get(i).healthCheck().equals(later.get(i).healthCheck());
+        }
+        return isSame
+                && before.withDefaultGroup(after.defaultGroup())
+                        .withSourceRoutes(after.sourceRoutes())
+                        .withSniRoutes(after.sniRoutes())
+                        .equals(after);
     }
 
     /**

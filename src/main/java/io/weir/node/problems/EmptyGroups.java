@@ -31,7 +31,7 @@ public final class EmptyGroups {
 
     /** Whether a group has no usable target. Ignores targets in an address family that the proxy does not use. */
     private static boolean hasNoUsableTarget(ProxyStatus proxy, List<TargetStatus> group) {
-        if (group.stream().noneMatch(EmptyGroups::isLastResort)) {
+        if (!hasLastResort(group)) {
             return false; // a shortcut for the usual case, because this runs every second for each group
         }
         List<IpAddress> vips = proxy.proxy().listen().addresses();
@@ -50,6 +50,15 @@ public final class EmptyGroups {
                                         .anyMatch(vip -> vip.family()
                                                 == endpoint.address().family())))
                 .anyMatch(EmptyGroups::isLastResort);
+    }
+
+    private static boolean hasLastResort(List<TargetStatus> group) {
+        for (TargetStatus target : group) {
+            if (isLastResort(target)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean isLastResort(TargetStatus target) {
