@@ -8,6 +8,7 @@ import io.weir.config.schema.Key.Restart;
 import io.weir.config.schema.Structure;
 import io.weir.model.Change;
 import io.weir.model.Desired;
+import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.TargetSource;
 import java.util.ArrayList;
@@ -100,40 +101,44 @@ public final class Changes {
     }
 
     private void compare(String path, @Nullable Object before, @Nullable Object after) {
-        if (Objects.equals(before, after)) {
-            return;
-        }
-        if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
-            both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
+        if (before instanceof List<?> earlier
+                && after instanceof List<?> later
+                && !path.endsWith(".steps")
+                && areMaps(earlier)
+                && areMaps(later)) {
+            compareItems(path, earlier, later);
+        } else if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
+            for (String key : both(old, current)) {
+                compare(Paths.key(path, key), old.get(key), current.get(key));
+            }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
             // The whole key :sni-routes was added or removed. Report each route as a separate change, because the whole
             // list would be too long to print. In contrast, :source-routes is reported as a single change, because API
             // clients expect that.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
-        } else if (before instanceof List<?> earlier
-                && after instanceof List<?> later
-                && !path.endsWith(".steps")
-                && areMaps(earlier)
-                && areMaps(later)) {
-            Map<String, Object> old = named(earlier);
-            Map<String, Object> current = named(later);
-            for (String name : both(old, current)) {
-                if (!Objects.equals(old.get(name), current.get(name))) {
-                    compare(path + "[" + name + "]", old.get(name), current.get(name));
-                }
-            }
-        } else {
+        } else if (!Objects.equals(before, after)) {
             boolean needsRestart =
                     isInEffect(path) && RESTARTS.getOrDefault(path, Restart.NO).isNeeded(before, after);
             found.add(new Change(path, text(path, before), text(path, after), needsRestart));
         }
     }
 
+    private void compareItems(String path, List<?> before, List<?> after) {
+        Map<String, Object> old = named(before, after);
+        Map<String, Object> current = named(after, before);
+        for (String name : both(old, current)) {
+            compare(path + "[" + name + "]", old.get(name), current.get(name));
+        }
+    }
+
     /** Returns the union of the keys of two maps, starting with the keys of {@code after}. */
     private static Set<String> both(Map<?, ?> before, Map<?, ?> after) {
         Set<String> keys = new LinkedHashSet<>();
-        after.keySet().forEach(key -> keys.add(String.valueOf(key)));
-        before.keySet().forEach(key -> keys.add(String.valueOf(key)));
+        for (Map<?, ?> map : List.of(after, before)) {
+            for (Object key : map.keySet()) {
+                keys.add(String.valueOf(key));
+            }
+        }
         return keys;
     }
 
@@ -142,9 +147,17 @@ public final class Changes {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
-    private static Map<String, Object> named(List<?> maps) {
+    /** Returns routes or targets by name. Skips those known to be unchanged in {@code other}, to save converting them. */
+    private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();
-        maps.forEach(item -> named.putIfAbsent(name((Map<?, ?>) item), item));
+        for (int i = 0; i < maps.size(); i++) {
+            if (!(maps instanceof MappedList<?, ?> these
+                    && other instanceof MappedList<?, ?> those
+                    && these.hasSameSource(those, i))) {
+                Map<?, ?> item = (Map<?, ?>) maps.get(i);
+                named.putIfAbsent(name(item), item);
+            }
+        }
         return named;
     }
 

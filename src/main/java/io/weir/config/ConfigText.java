@@ -61,8 +61,9 @@ public final class ConfigText {
      */
     private void flat(Object value, int end) {
         switch (value) {
+            case String string -> quote(string);
+            case Integer number -> text.append(number.intValue());
             case Map<?, ?> _, List<?> _ -> items(value, " ", end, (item, _) -> flat(item, end));
-            case String string -> text.append(quoted(string));
             case Optional<?> optional ->
                 text.append(optional.map(ConfigText::line).orElse("nil"));
             case Keyword keyword -> text.append(':').append(keyword.name());
@@ -89,13 +90,16 @@ public final class ConfigText {
         text.append(isMap ? '}' : ']');
     }
 
-    private static String quoted(String text) {
-        return '"'
-                + text.replace("\\", "\\\\")
-                        .replace("\"", "\\\"")
-                        .replace("\n", "\\n")
-                        .replace("\r", "\\r")
-                        .replace("\t", "\\t")
-                + '"';
+    private void quote(String string) {
+        text.append('"');
+        int written = 0;
+        for (int i = 0; i < string.length(); i++) {
+            char next = string.charAt(i);
+            if (next == '\\' || next == '"' || next == '\n' || next == '\r' || next == '\t') {
+                text.append(string, written, i).append('\\').append("\\\"nrt".charAt("\\\"\n\r\t".indexOf(next)));
+                written = i + 1;
+            }
+        }
+        text.append(string.substring(written)).append('"');
     }
 }

@@ -25,6 +25,11 @@ class ChangesTest {
                 row(web(A + B, ""), web(B + A, ""), ""), // reordering is not a change
                 row(
                         web(A + B, ""),
+                        web(A + A.replace("0.1", "0.2") + B.replace("50", "60"), ""),
+                        "proxies[web].default-target[10.0.0.2:80]: none -> {:ip \"10.0.0.2\" :port 80 :weight 50}",
+                        "proxies[web].default-target[[2001:db8::1]:80].weight: 50 -> 60"),
+                row(
+                        web(A + B, ""),
                         web(A.replace("50", "40") + B.replace("50", "60"), ""),
                         "proxies[web].default-target[10.0.0.1:80].weight: 50 -> 40",
                         "proxies[web].default-target[[2001:db8::1]:80].weight: 50 -> 60"),

@@ -8,6 +8,7 @@ import io.weir.cli.ViewReader;
 import io.weir.model.Change;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
@@ -42,11 +43,12 @@ abstract class PrintingCommand extends Subcommand {
 
     final void showChanges(List<Change> changes) {
         show(Map.of("changes", changes), () -> {
-            if (changes.isEmpty()) {
-                out().println("nothing has changed");
+            // Print all lines at once, because each println is a system call.
+            StringJoiner lines = new StringJoiner(System.lineSeparator()).setEmptyValue("nothing has changed");
+            for (Change change : changes) {
+                lines.add(change.detailedLine() + (change.needsRestart() ? " (needs a restart)" : ""));
             }
-            changes.forEach(change ->
-                    out().println(change.detailedLine() + (change.needsRestart() ? " (needs a restart)" : "")));
+            out().println(lines);
         });
     }
 }

@@ -5,6 +5,7 @@ import io.weir.admin.metrics.ReloadCounts.Result;
 import io.weir.api.Operations;
 import io.weir.config.Changes;
 import io.weir.config.ConfigException;
+import io.weir.config.ConfigText;
 import io.weir.config.ErrorRanking;
 import io.weir.config.TargetFile;
 import io.weir.engine.DataplaneException;
@@ -22,6 +23,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -97,17 +101,29 @@ public final class Reload {
     private synchronized List<Change> run(
             String why, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
         record.begin();
-        try {
+        try (ExecutorService describer = Executors.newSingleThreadExecutor(
+                Thread.ofPlatform().name("weir-reload-description").daemon().factory())) {
             Wanted wanted = reading.get();
             unsaved.reloading(true);
-            List<Change> changes = apply(wanted);
-            record.recordConfiguration(wanted.desired());
+            Desired running = running();
+            requireNoRestart(wanted, Changes.between(settingsOf(running), settingsOf(wanted.desired())));
+            if (wanted.installer().isEmpty()) {
+                requireNames(wanted, running);
+            }
+            // Describing a large configuration takes about as long as applying it, so do both at the same time.
+            CompletableFuture<Description> describing =
+                    CompletableFuture.supplyAsync(() -> Description.of(running, wanted), describer);
+            Optional<Change> keyring = apply(wanted);
+            Description description = describing.join();
+            List<Change> changes =
+                    Stream.concat(description.changes().stream(), keyring.stream()).toList();
+            record.recordConfiguration(description.text());
             wanted.file().path().ifPresent(_ -> {
                 unsaved.read(wanted.desired());
                 record.recordOwnFile(wanted.file().desired());
             });
             done(why, changes);
-            wanted.file().warnings().forEach(LOG::warn);
+            description.warnings().forEach(LOG::warn);
             return changes;
         } catch (ConfigException | RefusedException refused) {
             refused(count, Result.REFUSED, why, refused);
@@ -149,13 +165,8 @@ public final class Reload {
         return Changes.between(running(), wanted.desired());
     }
 
-    private List<Change> apply(Wanted wanted) {
-        Desired running = running();
-        List<Change> changes = Changes.between(running, wanted.desired());
-        requireNoRestart(wanted, changes);
-        if (wanted.installer().isEmpty()) {
-            requireNames(wanted, running);
-        }
+    /** Applies the configuration. Returns the change of the cluster's keyring, if there is one. */
+    private Optional<Change> apply(Wanted wanted) {
         ClusterReload cluster =
                 clusters.apply(wanted.desired().settings().control().cluster());
         ManagementServers.PreparedChange listeners =
@@ -168,7 +179,22 @@ public final class Reload {
         }
         listeners.commit().run();
         cluster.apply().run();
-        return Stream.concat(changes.stream(), cluster.change().stream()).toList();
+        return cluster.change();
+    }
+
+    /** What a reload reports and records about a configuration. */
+    private record Description(List<Change> changes, String text, List<String> warnings) {
+
+        static Description of(Desired running, Wanted wanted) {
+            return new Description(
+                    Changes.between(running, wanted.desired()),
+                    ConfigText.compact(wanted.desired()),
+                    wanted.file().warnings());
+        }
+    }
+
+    private static Desired settingsOf(Desired desired) {
+        return new Desired(List.of(), desired.settings());
     }
 
     /** The configuration in force, with all changes that were made through an API. */
@@ -191,6 +217,9 @@ public final class Reload {
     private void requireNames(Wanted wanted, Desired running) {
         Set<String> newHosts = new HashSet<>();
         wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);
+        if (newHosts.isEmpty()) {
+            return;
+        }
         running.proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::remove);
         Set<String> unknown = unresolved.apply(newHosts);
         Map<String, String> errors = new LinkedHashMap<>();

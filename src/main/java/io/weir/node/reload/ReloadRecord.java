@@ -77,7 +77,11 @@ public final class ReloadRecord {
 
     /** Records the current configuration, for processes that cannot query the node. */
     public void recordConfiguration(Desired desired) {
-        write(configuration(file), List.of(ConfigText.compact(desired)));
+        recordConfiguration(ConfigText.compact(desired));
+    }
+
+    void recordConfiguration(String compactText) {
+        write(configuration(file), List.of(compactText));
     }
 
     /** Returns the path of the saved copy of the configuration that the node loaded most recently. */
