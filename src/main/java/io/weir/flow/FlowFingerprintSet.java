@@ -75,9 +75,7 @@ final class FlowFingerprintSet {
 
     /** Adds a flow, replacing any flow with the same protocol, client and VIP. */
     void put(long fingerprint) {
-        int slot = slot(fingerprint);
-        long before = slots.get(slot) & ~GENERATION;
-        slots.set(slot, fingerprint | generation);
+        long before = slots.put(fingerprint | generation) & ~GENERATION;
         if (before == 0) {
             size++;
             counts[FlowFingerprint.bucket(fingerprint)]++;
@@ -192,10 +190,13 @@ final class FlowFingerprintSet {
     private void resize(int length) {
         Slots old = slots;
         slots = new Slots(length);
-        for (int slot = 0; slot < old.length; slot++) {
-            long entry = old.get(slot);
-            if (entry != 0) {
-                slots.set(slot(entry), entry);
+        long[] entries = new long[SMALLEST];
+        for (int first = 0; first < old.length; first += entries.length) {
+            old.memory.get(first, entries);
+            for (long entry : entries) {
+                if (entry != 0) {
+                    slots.put(entry);
+                }
             }
         }
         old.free();
@@ -225,6 +226,17 @@ final class FlowFingerprintSet {
 
         void set(int slot, long entry) {
             memory.put(slot, entry);
+        }
+
+        /** Stores an entry in its flow's slot or in a free slot, and returns what the slot held before. */
+        long put(long entry) {
+            for (int slot = FlowFingerprint.spread(entry) & length - 1; ; slot = slot + 1 & length - 1) {
+                long before = memory.get(slot);
+                if (before == 0 || FlowFingerprint.same(before, entry)) {
+                    memory.put(slot, entry);
+                    return before;
+                }
+            }
         }
 
         void free() {

@@ -255,7 +255,7 @@ final class ReplicatedFlows {
     void apply(List<Change> changes, long late, long now) {
         long maxRemembered = maxRemembered();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
-        List<FlowRecord> open = new ArrayList<>();
+        List<FlowRecord> open = new ArrayList<>(changes.size());
         List<FlowRecord> both = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
         for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters

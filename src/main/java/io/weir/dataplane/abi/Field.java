@@ -3,6 +3,8 @@ package io.weir.dataplane.abi;
 import io.weir.linux.bpf.Btf;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Objects;
 
@@ -20,6 +22,9 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED;
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
+    private static final VarHandle SHORTS = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.nativeOrder());
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.nativeOrder());
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
     private static final boolean LITTLE_ENDIAN = ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;
 
     static Field of(Btf.Field compiled) {
@@ -56,27 +61,20 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * @param struct the offset of the struct in the array
      */
     public long get(byte[] bytes, int struct, int index) {
-        int at = struct + leastSignificantByte(index);
-        int step = bigEndian ? -1 : 1;
-        long value = bytes[at] & 0xff;
-        if (width >= Short.BYTES) {
-            value |= (bytes[at + step] & 0xff) << 8;
+        int at = struct + (index == 0 ? offset : place(index));
+        if (width == Integer.BYTES) {
+            int value = (int) INTS.get(bytes, at);
+            return (bigEndian && LITTLE_ENDIAN ? Integer.reverseBytes(value) : value) & 0xffffffffL;
         }
-        if (width >= Integer.BYTES) {
-            value |= (bytes[at + 2 * step] & 0xff) << 16 | (bytes[at + 3 * step] & 0xffL) << 24;
+        if (width == Short.BYTES) {
+            char value = (char) SHORTS.get(bytes, at);
+            return bigEndian && LITTLE_ENDIAN ? Character.reverseBytes(value) : value;
         }
-        for (int i = Integer.BYTES; i < width; i++) {
-            value |= (bytes[at + i * step] & 0xffL) << Byte.SIZE * i;
-        }
-        return value;
-    }
-
-    /** This assumes a little-endian CPU, which is true on all supported architectures. */
-    private int leastSignificantByte(int index) {
-        if (width > Long.BYTES || (width & (width - 1)) != 0) {
-            throw new IllegalStateException(name + " is not a number");
-        }
-        return place(index) + (bigEndian ? width - 1 : 0);
+        return switch (width) {
+            case 1 -> bytes[at] & 0xffL;
+            case 8 -> ordered((long) LONGS.get(bytes, at));
+            default -> throw new IllegalStateException(name + " is not a number");
+        };
     }
 
     /** Writes this field to a byte array. As with reads, this is faster than using a memory segment. */
@@ -85,10 +83,14 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(byte[] struct, int index, long value) {
-        int at = leastSignificantByte(index);
-        int step = bigEndian ? -1 : 1;
-        for (int shift = 0; shift < Byte.SIZE * width; shift += Byte.SIZE, at += step) {
-            struct[at] = (byte) (value >>> shift);
+        int at = index == 0 ? offset : place(index);
+        boolean swaps = bigEndian && LITTLE_ENDIAN;
+        switch (width) {
+            case 1 -> struct[at] = (byte) value;
+            case 2 -> SHORTS.set(struct, at, swaps ? Character.reverseBytes((char) value) : (char) value);
+            case 4 -> INTS.set(struct, at, swaps ? Integer.reverseBytes((int) value) : (int) value);
+            case 8 -> LONGS.set(struct, at, ordered(value));
+            default -> throw new IllegalStateException(name + " is not a number");
         }
     }
 

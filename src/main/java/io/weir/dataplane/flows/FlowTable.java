@@ -33,8 +33,8 @@ import java.util.function.Predicate;
 
 public final class FlowTable {
 
-    /** The number of buckets that are read at once. Together they take one megabyte. */
-    private static final int SLICE = 512;
+    /** The number of buckets that are read at once. Together they take 270 KB, and stay in a core's cache. */
+    private static final int SLICE = 128;
 
     private final Function<String, BpfMap> maps;
     private final Jiffies jiffies;

@@ -100,8 +100,7 @@ public final class ShadowTable implements Shadows {
         if (number.isEmpty()) {
             return new Result(0, List.of(), flows, List.of());
         }
-        if (!hasAskedForPortIndex
-                && flows.stream().anyMatch(flow -> flow.source().isPresent())) {
+        if (!hasAskedForPortIndex && hasSourceNat(flows)) {
             hasAskedForPortIndex = true;
             createPortIndex.run();
         }
@@ -130,6 +129,15 @@ public final class ShadowTable implements Shadows {
             unknownFlows.accept(unknown);
         }
         return new Result(stored[0], kept, refused, unknown);
+    }
+
+    private static boolean hasSourceNat(List<FlowRecord> flows) {
+        for (int i = 0; i < flows.size(); i++) {
+            if (flows.get(i).source().isPresent()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

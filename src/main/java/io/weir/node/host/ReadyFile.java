@@ -30,7 +30,7 @@ public final class ReadyFile implements AutoCloseable {
      * How often to poll for the end of the first sync with the peers, since no event signals it. The interval is short
      * because this host cannot take over a VIP until a poll has seen the sync complete.
      */
-    private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(20);
 
     private static final String READY = "ready";
 

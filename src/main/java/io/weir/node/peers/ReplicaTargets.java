@@ -9,8 +9,11 @@ import io.weir.model.OnUnhealthy;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -47,14 +50,23 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
-        flows.stream()
-                .filter(flow -> flow.protocol() == Protocol.TCP)
-                .collect(Collectors.groupingBy(FlowRecord::proxy))
+        tcpByProxy(flows)
                 .forEach((name, ofProxy) -> snapshot.proxy(name)
                         .map(Snapshot.ProxyStatus::proxy)
                         .filter(proxy -> proxy.option(ProxyOption.ON_UNHEALTHY) != OnUnhealthy.RESET)
                         .ifPresent(proxy -> addTargets(proxy, ofProxy, targets)));
         report(targets);
+    }
+
+    /** Avoids a stream, whose collector allocates a lambda for each flow. That is slow without the C2 compiler. */
+    private static Map<String, List<FlowRecord>> tcpByProxy(List<FlowRecord> flows) {
+        Map<String, List<FlowRecord>> byProxy = new HashMap<>();
+        for (FlowRecord flow : flows) {
+            if (flow.protocol() == Protocol.TCP) {
+                byProxy.computeIfAbsent(flow.proxy(), _ -> new ArrayList<>()).add(flow);
+            }
+        }
+        return byProxy;
     }
 
     /**
