@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.SerializedString;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.ConnectionSerializer;
+import io.weir.admin.routes.ShortConnection;
 import io.weir.admin.views.ViewJson;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
@@ -18,11 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses a page of connections from JSON. It follows the same rules as {@link ViewReader}, but does not build a JSON
- * tree. With a tree, a large listing would take twice as long.
+ * tree. With a tree, a large listing would take twice as long. It also reads compact pages; see {@link ShortConnection}.
  */
 public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ConnectionSerializer.FIELDS.toArray(SerializedString[]::new);
+    private static final int SHORT_FIELDS = 8;
     private static final Protocol[] PROTOCOLS = Protocol.values();
     private static final Flow.State[] STATES = Flow.State.values();
 
@@ -34,8 +36,8 @@ public final class ConnectionParser {
             require(json, json.nextToken() == JsonToken.START_OBJECT);
             for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
                 if (json.nextToken() == JsonToken.START_ARRAY && name.equals("connections")) {
-                    while (json.nextToken() == JsonToken.START_OBJECT) {
-                        rows.add(view(values(json)));
+                    while (json.nextToken() == JsonToken.START_OBJECT || json.isExpectedStartArrayToken()) {
+                        rows.add(json.isExpectedStartArrayToken() ? shortForm(json, rows) : view(values(json)));
                     }
                     require(json, json.hasToken(JsonToken.END_ARRAY));
                 } else {
@@ -64,12 +66,51 @@ public final class ConnectionParser {
                 expected = ConnectionSerializer.FIELDS.indexOf(new SerializedString(json.currentName()));
             }
             JsonToken token = json.nextToken();
-            if (expected < 0 || token.isStructStart()) {
+            if (expected < 0) {
                 json.skipChildren();
-            } else if (token != JsonToken.VALUE_NULL) {
-                values[expected] = token.isNumeric() ? (Object) json.getLongValue() : json.getText();
+            } else {
+                values[expected] = value(json, token);
             }
         }
+    }
+
+    private static @Nullable Object value(JsonParser json, JsonToken token) throws IOException {
+        if (token == JsonToken.VALUE_NULL || token.isStructStart()) {
+            json.skipChildren();
+            return null;
+        }
+        return token.isNumeric() ? (Object) json.getLongValue() : json.getText();
+    }
+
+    /** Reads the array of a {@link ShortConnection}. A newer node may append values, which are skipped. */
+    private static ConnectionView shortForm(JsonParser json, List<ConnectionView> rows) throws IOException {
+        int index = json.nextIntValue(-1);
+        require(json, index >= 0 && index < rows.size());
+        @Nullable Object[] values = new Object[SHORT_FIELDS];
+        int count = 0;
+        for (JsonToken token = json.nextToken(); token != JsonToken.END_ARRAY; token = json.nextToken()) {
+            Object value = value(json, token);
+            if (count < values.length) {
+                values[count++] = value;
+            }
+        }
+        ConnectionView earlier = rows.get(index);
+        return new ConnectionView(
+                earlier.protocol(),
+                values[0] instanceof String client ? client : "",
+                earlier.vip(),
+                earlier.proxy(),
+                earlier.target(),
+                text(values[3]),
+                earlier.state(),
+                values[1] instanceof Long age ? age : 0,
+                values[2] instanceof Long idle ? idle : 0,
+                earlier.helloRead(),
+                earlier.sniRoute(),
+                number(values[4]),
+                number(values[5]),
+                number(values[6]),
+                number(values[7]));
     }
 
     @SuppressWarnings("NullAway") // as in ViewReader, an unknown enum constant becomes null

@@ -14,22 +14,24 @@ public final class ControlCharacters {
     private ControlCharacters() {}
 
     public static String replaceAll(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            if (Character.isISOControl(text.charAt(i))) {
-                char[] characters = text.toCharArray();
-                replaceAll(characters, i, characters.length);
-                return new String(characters);
-            }
+        char[] characters = text.toCharArray();
+        int first = find(characters, 0, characters.length);
+        for (int i = first; i < characters.length; i = find(characters, i + 1, characters.length)) {
+            characters[i] = REPLACEMENT;
         }
-        return text;
+        return first == characters.length ? text : new String(characters);
     }
 
-    public static void replaceAll(char[] text, int start, int end) {
+    /** Returns the index of the first control character in the range, or {@code end} if there is none. */
+    private static int find(char[] text, int start, int end) {
         for (int i = start; i < end; i++) {
-            if (Character.isISOControl(text[i])) {
-                text[i] = REPLACEMENT;
+            char character = text[i];
+            // Testing for printable ASCII first makes this loop faster without the C2 compiler.
+            if ((character < ' ' || character > '~') && Character.isISOControl(character)) {
+                return i;
             }
         }
+        return end;
     }
 
     public static String replaceInLines(String text) {
@@ -62,14 +64,15 @@ public final class ControlCharacters {
             @Override
             public void write(char[] text, int offset, int length) {
                 int written = offset;
-                for (int i = offset; i < offset + length; i++) {
-                    if (Character.isISOControl(text[i]) && text[i] != '\n' && text[i] != '\t') {
+                int end = offset + length;
+                for (int i = find(text, offset, end); i < end; i = find(text, i + 1, end)) {
+                    if (text[i] != '\n' && text[i] != '\t') {
                         super.write(text, written, i - written);
                         write("\\u" + HexFormat.of().toHexDigits(text[i]));
                         written = i + 1;
                     }
                 }
-                super.write(text, written, offset + length - written);
+                super.write(text, written, end - written);
             }
         };
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -37,9 +38,28 @@ class ConnectionParserTest {
                 .isEqualTo(ViewReader.list(CliJson.read(page).path("connections"), ConnectionView.class));
     }
 
+    @Test
+    void values_that_a_newer_node_appends_to_a_short_connection_are_skipped() throws IOException {
+        String start = "{'connections':[{'vip':'v'},[0,'c',1,2,'s',3,4,5,6";
+
+        assertThat(ConnectionParser.page(bytes(start + ",[{}],'newer']]}")))
+                .isEqualTo(ConnectionParser.page(bytes(start + "]]}")))
+                .hasSize(2);
+    }
+
     @ParameterizedTest
     @ValueSource(
-            strings = {"", "<html>", "1", "{'connections':[1]}", "{'connections':[{'client':", "{'connections':[{}]"})
+            strings = {
+                "",
+                "<html>",
+                "1",
+                "{'connections':[1]}",
+                "{'connections':[{'client':",
+                "{'connections':[{}]",
+                "{'connections':[{},[0,'c'",
+                "{'connections':[{},[]]}",
+                "{'connections':[{},[1,'c',1,2]]}"
+            })
     void a_truncated_page_or_another_kind_of_response_is_refused(String body) {
         assertThatIOException().isThrownBy(() -> ConnectionParser.page(bytes(body)));
     }

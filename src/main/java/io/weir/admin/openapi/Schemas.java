@@ -7,7 +7,9 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.Shape;
+import io.weir.admin.routes.ShortConnection;
 import io.weir.admin.views.ApiJson;
 import io.weir.admin.views.Views.ConfigShape;
 import io.weir.config.keys.ControlKeys;
@@ -67,6 +69,8 @@ final class Schemas {
         written.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
         PARTS.forEach(part -> written.put(part.name(), part.definition()));
         written.put("Targets", GroupKind.definition());
+        List<Object> forms = List.of(named(ConnectionView.class), type("array", "description", ShortConnection.FORMAT));
+        written.put("CompactConnections", array(Map.of("anyOf", forms)));
     }
 
     private static JsonNode requests() {

@@ -6,6 +6,7 @@ import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.views.ViewJson;
+import io.weir.admin.views.Views.ConfigShape;
 import io.weir.model.Cidr;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
@@ -32,8 +33,16 @@ import java.util.stream.IntStream;
 /** Routes for the connections in the flow table. A request may scan the whole table, so only one runs at a time. */
 public record ConnectionRoutes(ManagedNode node) {
 
+    public static final int LARGEST_PAGE = 1000;
+    public static final int LARGEST_COMPACT_PAGE = 5000;
+
     private static final int PAGE = 100;
-    private static final int LARGEST_PAGE = 1000;
+
+    /**
+     * A position before all connections. A listing that starts at a position keeps its scan of the flow table for the
+     * next pages, and a listing without a position does not.
+     */
+    private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 
     /**
      * @param proxy the proxy's name; null if the proxy was removed
@@ -90,6 +99,10 @@ public record ConnectionRoutes(ManagedNode node) {
      */
     @JsonPropertyOrder("next")
     public record PageView(List<ConnectionView> connections, Optional<String> next) {}
+
+    /** @param connections each element is a {@link ConnectionView} or a {@link ShortConnection} */
+    @JsonPropertyOrder("next")
+    record CompactPageView(@ConfigShape("CompactConnections") List<Record> connections, Optional<String> next) {}
 
     /**
      * @param proxy the proxy's name; null if the proxy was removed
@@ -155,6 +168,10 @@ public record ConnectionRoutes(ManagedNode node) {
                         .query("limit", "1 to " + LARGEST_PAGE + "; default " + PAGE, int.class)
                         .query("after", "the value of next from the previous page")
                         .returns(PageView.class, this::page),
+                filtered(Route.get("connections/compact", "List many connections in a compact form, one page at a time"))
+                        .query("limit", "1 to " + LARGEST_COMPACT_PAGE + "; default " + LARGEST_PAGE, int.class)
+                        .query("after", "the value of next from the previous page")
+                        .returns(CompactPageView.class, this::compactPage),
                 filtered(Route.delete("connections", "End the matching connections"))
                         .query("all", "must be true if no filter is given", boolean.class)
                         .returns(EndedView.class, this::end),
@@ -213,6 +230,15 @@ public record ConnectionRoutes(ManagedNode node) {
                 page.next().map(Cursor::toString));
     }
 
+    private CompactPageView compactPage(Request request) {
+        ConnectionFilter filter = filter(request);
+        Cursor after = request.query("after", Cursor::parse).orElse(START);
+        int limit = request.wholeQuery("limit", 1, LARGEST_COMPACT_PAGE).orElse(LARGEST_PAGE);
+        request.admitRows(limit);
+        Page page = oneAtATime(() -> node.connections().list(filter, Optional.of(after), limit));
+        return new CompactPageView(ShortConnection.compact(page), page.next().map(Cursor::toString));
+    }
+
     private FailuresView failed(Request request) {
         ConnectionFilter filter = filter(request);
         if (filter.state().isPresent()) {
@@ -228,7 +254,7 @@ public record ConnectionRoutes(ManagedNode node) {
                 node.diagnosis().failures().omitted());
     }
 
-    private static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {
+    static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {
         Flow flow = entry.flow();
         Optional<String> target =
                 entry.target().map(known -> known.orPort(flow.target().port()).toString());

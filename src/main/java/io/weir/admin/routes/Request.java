@@ -60,6 +60,11 @@ public final class Request implements AutoCloseable {
         leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
     }
 
+    /** Like {@link #admitRows()}, but for a response that lists this many connections. */
+    void admitRows(int connections) {
+        leases.add(admission.connections(connections));
+    }
+
     @Override
     public void close() {
         leases.forEach(HeapShare.Lease::close);

@@ -20,7 +20,7 @@ public final class RequestMemoryLimits {
     /** The maximum heap bytes that parsing needs per byte of a JSON request body. */
     private static final int BYTES_PER_BODY_BYTE = 40;
 
-    /** The heap bytes that one target needs in a response that lists targets. */
+    /** The heap bytes that one target or connection needs in a response that lists them. */
     private static final int BYTES_PER_ROW = 500;
 
     private final Supplier<Snapshot> snapshots;
@@ -53,6 +53,10 @@ public final class RequestMemoryLimits {
                 .mapToLong(List::size)
                 .sum();
         return take(afterChange ? changes : listings, rows * BYTES_PER_ROW, "lists of targets");
+    }
+
+    HeapShare.Lease connections(long rows) {
+        return take(listings, rows * BYTES_PER_ROW, "lists");
     }
 
     private static HeapShare.Lease take(HeapShare share, long bytes, String others) {

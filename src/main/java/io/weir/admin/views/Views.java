@@ -62,7 +62,7 @@ public final class Views {
      */
     public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}
 
-    /** Marks a response field that holds part of the configuration. The value names the field's OpenAPI schema. */
+    /** Names the predefined OpenAPI schema of a response field, such as a part of the configuration. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.RECORD_COMPONENT)
     public @interface ConfigShape {

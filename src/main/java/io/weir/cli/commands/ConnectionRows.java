@@ -1,10 +1,13 @@
 package io.weir.cli.commands;
 
+import io.weir.admin.routes.ConnectionRoutes;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.ConnectionRoutes.FailedView;
 import io.weir.admin.routes.ConnectionRoutes.FailuresView;
+import io.weir.cli.CommandFailure;
 import io.weir.cli.ConnectionParser;
 import io.weir.cli.ControlCharacters;
+import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.cli.render.Table;
@@ -32,8 +35,22 @@ final class ConnectionRows {
 
     private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
 
-    /** The maximum number of connections that a node returns in one response. */
-    private static final int PAGE_SIZE = 1000;
+    /** The number of connections that are printed at once. The columns can get wider after each page. */
+    private static final int PAGE_SIZE = ConnectionRoutes.LARGEST_PAGE;
+
+    /** A path of the admin API that lists connections, and the size of its largest page. */
+    private record Listing(String path, int pageSize) {
+        static final Listing FULL = new Listing("connections", PAGE_SIZE);
+        static final Listing COMPACT = new Listing("connections/compact", ConnectionRoutes.LARGEST_COMPACT_PAGE);
+
+        NodeClient.Pending request(
+                NodeClient node, Map<String, Optional<String>> query, Optional<String> after, long left) {
+            Map<String, Optional<String>> page = new LinkedHashMap<>(query);
+            page.put("limit", Optional.of(Long.toString(Math.min(pageSize, left))));
+            page.put("after", after);
+            return node.getAsync(NodeClient.path(path, page));
+        }
+    }
 
     private ConnectionRows() {}
 
@@ -43,16 +60,36 @@ final class ConnectionRows {
      * @param query the filter, as query parameters
      */
     static void print(NodeClient node, Map<String, Optional<String>> query, int limit, ConnectionPrinter printer) {
-        Optional<NodeClient.Pending> nextPage = Optional.of(requestPage(node, query, Optional.empty(), limit));
+        if (limit > PAGE_SIZE && !printer.isJson()) {
+            try {
+                print(node, Listing.COMPACT, query, limit, printer);
+                return;
+            } catch (CommandFailure refused) {
+                // An older node lacks this path. If there is another cause, the next request fails in the same way.
+                if (printer.printed() > 0 || refused.exitCode() != ExitCode.FAILED) {
+                    throw refused;
+                }
+            }
+        }
+        print(node, Listing.FULL, query, limit, printer);
+    }
+
+    private static void print(
+            NodeClient node,
+            Listing listing,
+            Map<String, Optional<String>> query,
+            int limit,
+            ConnectionPrinter printer) {
+        Optional<NodeClient.Pending> nextPage = Optional.of(listing.request(node, query, Optional.empty(), limit));
         boolean wanted = true;
         while (wanted && nextPage.isPresent()) {
             NodeClient.Pending page = nextPage.get();
             // Compute how many rows are still wanted after this page. The page is not parsed yet, so assume that it is
             // full. That is true whenever there is a next page.
-            long left = limit - printer.printed() - PAGE_SIZE;
+            long left = limit - printer.printed() - listing.pageSize();
             nextPage = page.peek("next")
                     .filter(_ -> left > 0)
-                    .map(next -> requestPage(node, query, Optional.of(next), left));
+                    .map(next -> listing.request(node, query, Optional.of(next), left));
             wanted = print(page, printer);
         }
     }
@@ -63,15 +100,13 @@ final class ConnectionRows {
         }
         List<ConnectionView> rows = new ArrayList<>();
         page.read(body -> rows.addAll(ConnectionParser.page(body)));
-        return printer.print(rows);
-    }
-
-    private static NodeClient.Pending requestPage(
-            NodeClient node, Map<String, Optional<String>> query, Optional<String> after, long left) {
-        Map<String, Optional<String>> page = new LinkedHashMap<>(query);
-        page.put("limit", Optional.of(Long.toString(Math.min(PAGE_SIZE, left))));
-        page.put("after", after);
-        return node.getAsync(NodeClient.path("connections", page));
+        int start = 0;
+        boolean isOpen;
+        do {
+            isOpen = printer.print(rows.subList(start, Math.min(start + PAGE_SIZE, rows.size())));
+            start += PAGE_SIZE;
+        } while (isOpen && start < rows.size());
+        return isOpen;
     }
 
     /**

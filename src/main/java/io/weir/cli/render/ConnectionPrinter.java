@@ -52,12 +52,25 @@ public final class ConnectionPrinter {
         Predicate<ConnectionView> neededBy = _ -> true;
         boolean visible = true;
         int width;
+        private String lastCell = "";
+        private String lastText = "";
 
         Column(String heading, boolean numeric, Function<ConnectionView, String> cell) {
             this.heading = heading;
             this.numeric = numeric;
             this.cell = cell;
             this.width = heading.length();
+        }
+
+        /** Returns a row's cell without control characters, and widens the column to fit it. */
+        String textOf(ConnectionView row) {
+            String value = cell.apply(row);
+            if (!value.equals(lastCell)) { // most cells repeat the cell above them
+                lastCell = value;
+                lastText = ControlCharacters.replaceAll(value);
+                width = Math.max(width, value.length());
+            }
+            return lastText;
         }
 
         /** Hides the column until {@code needed} is true for a printed row. */
@@ -94,7 +107,7 @@ public final class ConnectionPrinter {
         if (json) {
             return printJson(rows);
         }
-        printLines(cells(rows));
+        printLines(cells(rows.toArray(ConnectionView[]::new)));
         printed += rows.size();
         return !out.checkError();
     }
@@ -116,8 +129,12 @@ public final class ConnectionPrinter {
         }
     }
 
-    private List<String[]> cells(List<ConnectionView> rows) {
-        columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
+    private List<String[]> cells(ConnectionView[] rows) {
+        for (Column column : columns) {
+            for (int i = 0; i < rows.length && !column.visible; i++) {
+                column.visible = column.neededBy.test(rows[i]);
+            }
+        }
         vip.visible = !proxy.visible; // rows read from the BPF maps have no proxy name, so show their VIP
         Column[] wanted = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
         List<String[]> lines = new ArrayList<>();
@@ -128,8 +145,7 @@ public final class ConnectionPrinter {
         for (ConnectionView row : rows) {
             String[] cells = new String[shown.length];
             for (int i = 0; i < cells.length; i++) {
-                cells[i] = shown[i].cell.apply(row);
-                shown[i].width = Math.max(shown[i].width, cells[i].length());
+                cells[i] = shown[i].textOf(row);
             }
             lines.add(cells);
         }
@@ -154,7 +170,6 @@ public final class ConnectionPrinter {
                 cells[i].getChars(0, length, text, at);
                 end = length == 0 ? end : at + length;
             }
-            ControlCharacters.replaceAll(text, start, end);
             text[end++] = '\n';
         }
         out.write(text, 0, end);

@@ -9,6 +9,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
@@ -24,8 +25,11 @@ import java.util.Queue;
  */
 final class SortedCursors implements AutoCloseable {
 
-    /** The number of cursors that are sorted in one batch. A batch fits in a CPU core's cache. */
-    private static final int RUN = 2048;
+    /**
+     * The number of cursors that are sorted in one batch. A batch fits in a CPU core's cache. In stored form it exceeds
+     * 128 KiB, so that malloc returns the memory to the kernel when it is freed.
+     */
+    private static final int RUN = 4096;
 
     /** The size of a stored cursor: two words for each address, and one for the families, ports and protocol. */
     private static final int WORDS = 5;
@@ -47,10 +51,10 @@ final class SortedCursors implements AutoCloseable {
     private Optional<Cursor> bound = Optional.empty();
 
     /** A sorted batch of cursors. {@code head} is the smallest; {@code rest} has the others in stored form. */
-    private record Run(Cursor head, LongBuffer rest) implements Comparable<Run> {
+    private record Run(Cursor head, long prefix, LongBuffer rest) implements Comparable<Run> {
         @Override
         public int compareTo(Run other) {
-            return head.compareTo(other.head);
+            return prefix < other.prefix ? -1 : prefix > other.prefix ? 1 : head.compareTo(other.head);
         }
     }
 
@@ -97,10 +101,10 @@ final class SortedCursors implements AutoCloseable {
 
     private void endRun() {
         if (!unsorted.isEmpty()) {
-            unsorted.sort(null);
-            long[] words = new long[unsorted.size() * WORDS];
-            for (int i = 0; i < unsorted.size(); i++) {
-                write(words, i * WORDS, unsorted.get(i));
+            Cursor[] sorted = sort(unsorted);
+            long[] words = new long[sorted.length * WORDS];
+            for (int i = 0; i < sorted.length; i++) {
+                write(words, i * WORDS, sorted[i]);
             }
             unsorted.clear();
             runs.add(run(arena.allocateFrom(ValueLayout.JAVA_LONG, words)
@@ -108,6 +112,29 @@ final class SortedCursors implements AutoCloseable {
                     .order(ByteOrder.nativeOrder())
                     .asLongBuffer()));
         }
+    }
+
+    /** Sorts a batch by prefix first, because numbers sort faster than objects. Then only ties remain to be sorted. */
+    private static Cursor[] sort(List<Cursor> batch) {
+        long[] order = new long[batch.size()];
+        for (int i = 0; i < order.length; i++) {
+            order[i] = prefix(batch.get(i).client()) * RUN + i;
+        }
+        Arrays.sort(order);
+        Cursor[] sorted = new Cursor[order.length];
+        for (int i = 0; i < order.length; i++) {
+            sorted[i] = batch.get((int) order[i] & RUN - 1);
+        }
+        Arrays.sort(sorted);
+        return sorted;
+    }
+
+    /** Returns the first 49 bits of the sort key. If the prefixes of two cursors differ, they decide the order. */
+    private static long prefix(Flow.Peer client) {
+        IpAddress address = client.address();
+        return address.family() == IpAddress.Family.V4
+                ? address.low() << 16 | client.port()
+                : 1L << 48 | address.high() >>> 16;
     }
 
     boolean isEmpty() {
@@ -149,8 +176,8 @@ final class SortedCursors implements AutoCloseable {
 
     private static Run run(LongBuffer words) {
         long first = words.get();
-        return new Run(
-                new Cursor(peer(first >>> 24, words), peer(first, words), PROTOCOLS[(int) (first >>> 48)]), words);
+        Cursor head = new Cursor(peer(first >>> 24, words), peer(first, words), PROTOCOLS[(int) (first >>> 48)]);
+        return new Run(head, prefix(head.client()), words);
     }
 
     private static Flow.Peer peer(long familyAndPort, LongBuffer words) {

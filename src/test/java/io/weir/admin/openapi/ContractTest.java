@@ -125,6 +125,7 @@ class ContractTest {
                 new Call("POST", api + "circuits/{target}/close", api + "circuits/10.0.0.2:8080/close", "", 200),
                 new Call("POST", api + "circuits/{target}/reset", api + "circuits/10.0.0.2:8080/reset", "", 200),
                 new Call("GET", api + "connections", api + "connections?limit=1", "", 200),
+                new Call("GET", api + "connections/compact", api + "connections/compact?limit=9", "", 200),
                 new Call("GET", api + "connections/count", api + "connections/count?protocol=tcp", "", 200),
                 new Call("GET", api + "connections/stats", api + "connections/stats", "", 200),
                 new Call("GET", api + "connections/failed", api + "connections/failed", "", 200),

@@ -43,6 +43,22 @@ class ConnectionsApiTest {
     }
 
     @Test
+    void a_compact_page_shortens_similar_connections_and_has_the_same_next_page() {
+        JsonNode full = Rig.json(rig.get("/api/v1/connections?limit=6"));
+        JsonNode compact = Rig.json(rig.get("/api/v1/connections/compact?limit=6"));
+
+        // The fourth and sixth connection are like the second. The others differ in their target or SNI route.
+        assertThat(compact.path("connections"))
+                .hasSize(6)
+                .filteredOn(JsonNode::isArray)
+                .extracting(row -> row.path(0).asInt())
+                .containsExactly(1, 1);
+        assertThat(compact.path("next")).isEqualTo(full.path("next"));
+        assertThat(rig.get("/api/v1/connections/compact?limit=5001").statusCode())
+                .isEqualTo(422);
+    }
+
+    @Test
     void filters_select_the_matching_connections() {
         assertThat(Rig.json(rig.get("/api/v1/connections/count")).path("count").asInt())
                 .isEqualTo(10);

@@ -87,7 +87,8 @@ class ConnectionPrinterTest {
     @Test
     void a_connection_list_that_ends_before_its_last_page_is_reported_as_a_failure() throws IOException {
         // Simulate a node that dies after the first page. Stopping a real node when output appears would be too late,
-        // because the CLI requests the second page before it prints the first.
+        // because the CLI requests the second page before it prints the first. The node is also an older one, which
+        // lacks the path connections/compact.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(1_200);
@@ -98,6 +99,13 @@ class ConnectionPrinterTest {
                         exchange.sendResponseHeaders(200, page.length);
                         exchange.getResponseBody().write(page);
                     }
+                }
+            });
+            byte[] unknown = rig.get("/api/v1/connections/newer").body().getBytes(StandardCharsets.UTF_8);
+            firstPageOnly.createContext("/api/v1/connections/compact", exchange -> {
+                try (exchange) {
+                    exchange.sendResponseHeaders(404, unknown.length);
+                    exchange.getResponseBody().write(unknown);
                 }
             });
             byte[] status = rig.get("/api/v1/status").body().getBytes(StandardCharsets.UTF_8);

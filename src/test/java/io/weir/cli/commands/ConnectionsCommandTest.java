@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cli.ExitCode;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,19 @@ class ConnectionsCommandTest extends NodeCommandFixture {
                         + "showing the first 2; --limit shows more\\n$");
         assertThat(run("connections", "--client", "203.0.113.0/24")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines()).hasSize(1);
+    }
+
+    @Test
+    void a_long_list_begins_like_a_short_list_and_has_each_connection_once() {
+        rig.flows.add(6_500);
+        assertThat(run("connections")).isEqualTo(ExitCode.DONE);
+        List<String> shortList = out.toString().lines().limit(1 + 1_000).toList();
+
+        assertThat(run("connections", "--limit", "6200")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines().limit(1 + 1_000)).isEqualTo(shortList);
+        assertThat(out.toString().lines().distinct())
+                .hasSize(1 + 6_200 + 1)
+                .endsWith("showing the first 6200; --limit shows more");
     }
 
     @Test

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import io.weir.model.Flow;
+import io.weir.model.TranslatedSource;
+import io.weir.stats.Connections.Entry;
+import io.weir.stats.Connections.Page;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A connection in a compact page. It omits the fields that it shares with an earlier connection of the page, such as
+ * VIP and target. Writing and parsing those fields would take most of the time of a large listing.
+ *
+ * @param earlier the index of that earlier connection in the page
+ */
+@JsonSerialize(using = ShortConnection.Serializer.class)
+public record ShortConnection(int earlier, Flow flow, Optional<TranslatedSource> source) {
+
+    /** Describes the JSON form in the OpenAPI document. */
+    public static final String FORMAT = "The index of an earlier connection of this page, followed by client, age-sec,"
+            + " idle-sec, source, packets-forward, bytes-forward, packets-reverse and bytes-reverse. Nulls at the end"
+            + " are omitted. All other fields are those of the earlier connection.";
+
+    /** Compares connections by the fields that the short form omits. */
+    private record SharedFields(Entry entry) {
+        @Override
+        public boolean equals(Object other) {
+            if (!(other instanceof SharedFields that)) {
+                return false;
+            }
+            Flow flow = entry.flow();
+            Flow otherFlow = that.entry.flow();
+            return flow.protocol() == otherFlow.protocol()
+                    && flow.state() == otherFlow.state()
+                    && flow.vip().equals(otherFlow.vip())
+                    && flow.target().equals(otherFlow.target())
+                    && flow.splice().isPresent() == otherFlow.splice().isPresent()
+                    && flow.sniRoute().equals(otherFlow.sniRoute())
+                    && entry.proxy().equals(that.entry.proxy())
+                    && entry.target().equals(that.entry.target());
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * entry.flow().vip().hashCode() + entry.flow().target().hashCode();
+        }
+    }
+
+    /** Returns a short form for each connection that can have one, and a full view for the others. */
+    static List<Record> compact(Page page) {
+        Map<SharedFields, Integer> first = new HashMap<>();
+        List<Record> rows = new ArrayList<>(page.connections().size());
+        for (Entry entry : page.connections()) {
+            Optional<TranslatedSource> source = page.source(rows.size());
+            SharedFields shared = new SharedFields(entry);
+            Integer earlier = first.get(shared);
+            if (earlier == null) {
+                first.put(shared, rows.size());
+                rows.add(ConnectionRoutes.view(entry, source));
+            } else {
+                rows.add(new ShortConnection(earlier, entry.flow(), source));
+            }
+        }
+        return rows;
+    }
+
+    public static final class Serializer extends JsonSerializer<ShortConnection> {
+        @Override
+        public void serialize(ShortConnection row, JsonGenerator json, SerializerProvider provider) throws IOException {
+            Flow flow = row.flow();
+            json.writeStartArray();
+            json.writeNumber(row.earlier());
+            json.writeString(flow.client().toString());
+            json.writeNumber(flow.age().toSeconds());
+            json.writeNumber(flow.idle().toSeconds());
+            if (row.source().isPresent()) {
+                json.writeString(row.source().get().peer().toString());
+            } else if (flow.totals().isPresent()) {
+                json.writeNull();
+            }
+            if (flow.totals().isPresent()) {
+                Flow.Totals totals = flow.totals().get();
+                json.writeNumber(totals.packetsToTarget());
+                json.writeNumber(totals.bytesToTarget());
+                json.writeNumber(totals.packetsToClient());
+                json.writeNumber(totals.bytesToClient());
+            }
+            json.writeEndArray();
+        }
+    }
+}

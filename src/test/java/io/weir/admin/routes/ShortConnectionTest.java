@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.routes.ConnectionRoutes.CompactPageView;
+import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
+import io.weir.admin.views.ApiJson;
+import io.weir.cli.ConnectionParser;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
+import io.weir.stats.Connections.Entry;
+import io.weir.stats.Connections.Page;
+import io.weir.stats.Events;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ShortConnectionTest {
+
+    /** The number of two-valued fields that {@link #entry} varies, and that the short form omits. */
+    private static final int SHARED = 8;
+
+    private static <T> Optional<T> ifSet(int bits, int bit, T value) {
+        return (bits >> bit & 1) == 0 ? Optional.empty() : Optional.of(value);
+    }
+
+    private static Entry entry(int bits) {
+        Flow flow = new Flow(
+                Events.peer("198.51.100.1", bits),
+                Events.peer("192.0.2.1", ifSet(bits, 0, 81).orElse(80)),
+                Events.peer("10.0.0.1", ifSet(bits, 1, 8081).orElse(8080)),
+                ifSet(bits, 2, Protocol.UDP).orElse(Protocol.TCP),
+                ifSet(bits, 3, Flow.State.CLOSING).orElse(Flow.State.ESTABLISHED),
+                Duration.ofSeconds(bits),
+                Duration.ofSeconds(2L * bits),
+                ifSet(bits, SHARED, new Flow.Totals(bits, 2L * bits, 3L * bits, (long) bits << 32)),
+                ifSet(bits, 4, new Flow.Splice(bits, 1)),
+                ifSet(bits, 5, "*.example.com"));
+        return new Entry(flow, ifSet(bits, 6, "web"), ifSet(bits, 7, Endpoint.withoutPort("10.0.0.1")));
+    }
+
+    @Test
+    void a_compact_page_is_parsed_to_the_same_connections_for_every_combination_of_fields() throws IOException {
+        // The numbers descend, so that a short form without source or totals follows a full view that has them.
+        List<Integer> numbers =
+                IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
+        Page page = Page.of(
+                numbers.stream().map(ShortConnectionTest::entry).toList(),
+                numbers.stream()
+                        .map(bits ->
+                                ifSet(bits, SHARED + 1, new TranslatedSource(Events.peer("10.0.0.9", bits), false)))
+                        .toList(),
+                Optional.empty());
+        List<ConnectionView> expected = IntStream.range(0, numbers.size())
+                .mapToObj(i -> ConnectionRoutes.view(page.connections().get(i), page.source(i)))
+                .toList();
+
+        List<Record> compact = ShortConnection.compact(page);
+
+        assertThat(compact).filteredOn(ConnectionView.class::isInstance).hasSize(1 << SHARED);
+        assertThat(ConnectionParser.page(ApiJson.bytes(new CompactPageView(compact, Optional.empty()))))
+                .isEqualTo(expected);
+    }
+}
