@@ -34,7 +34,8 @@ import java.util.stream.IntStream;
 public record ConnectionRoutes(ManagedNode node) {
 
     public static final int LARGEST_PAGE = 1000;
-    public static final int LARGEST_COMPACT_PAGE = 5000;
+    /** A larger page would overflow the heap's survivor space, and so make the heap grow. */
+    public static final int LARGEST_COMPACT_PAGE = 3000;
 
     private static final int PAGE = 100;
 

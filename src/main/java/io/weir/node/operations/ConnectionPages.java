@@ -35,6 +35,9 @@ final class ConnectionPages {
 
     private static final int GROWTH_FACTOR = 4;
 
+    /** How many connections are looked up at once. The limit keeps the keys of a large page from filling the heap. */
+    private static final int LOOKUPS = 1024;
+
     /** The maximum number of cached listings. The least recently used one is dropped first. */
     private static final int MAX_LISTINGS = 4;
 
@@ -128,7 +131,7 @@ final class ConnectionPages {
             List<Entry> found = new ArrayList<>();
             List<Optional<TranslatedSource>> sources = new ArrayList<>();
             while (found.size() <= limit) {
-                List<Cursor> positions = positions(limit + 1L - found.size());
+                List<Cursor> positions = positions(Math.min(limit + 1L - found.size(), LOOKUPS));
                 if (positions.isEmpty()) {
                     return Page.of(found, sources, Optional.empty());
                 }

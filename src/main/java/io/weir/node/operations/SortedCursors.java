@@ -34,6 +34,9 @@ final class SortedCursors implements AutoCloseable {
     /** The size of a stored cursor: two words for each address, and one for the families, ports and protocol. */
     private static final int WORDS = 5;
 
+    /** The memory of taken cursors is freed when they outnumber the remaining ones by this factor. */
+    private static final int SHRINK_FACTOR = 32;
+
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
     private static final Protocol[] PROTOCOLS = Protocol.values();
 
@@ -42,6 +45,8 @@ final class SortedCursors implements AutoCloseable {
     private Arena arena = Arena.ofShared();
     private Queue<Run> runs = new PriorityQueue<>();
     private int size;
+    /** The number of cursors that use memory. It includes those that were taken. */
+    private int stored;
 
     /**
      * The upper limit for new cursors; empty until the capacity is first reached. Each time the capacity is reached,
@@ -80,22 +85,31 @@ final class SortedCursors implements AutoCloseable {
     private void append(Cursor cursor) {
         unsorted.add(cursor);
         size++;
+        stored++;
         if (unsorted.size() == RUN) {
             endRun();
         }
     }
 
     private void dropLargerHalf() {
+        bound = Optional.of(keepSmallest(capacity / 2));
+    }
+
+    /** Moves at least one cursor to new memory, frees the old memory, and returns the largest cursor that was kept. */
+    private Cursor keepSmallest(int count) {
         endRun();
         Queue<Run> all = runs;
         try (Arena _ = arena) {
             arena = Arena.ofShared();
             runs = new PriorityQueue<>();
             size = 0;
-            while (size < capacity / 2) {
-                bound = Optional.of(takeFrom(all));
-                append(bound.get());
-            }
+            stored = 0;
+            Cursor last;
+            do {
+                last = takeFrom(all);
+                append(last);
+            } while (size < count);
+            return last;
         }
     }
 
@@ -147,6 +161,9 @@ final class SortedCursors implements AutoCloseable {
 
     /** Removes and returns the smallest cursor. */
     Cursor take() {
+        if (size < stored / SHRINK_FACTOR) {
+            keepSmallest(size);
+        }
         endRun();
         size--;
         return takeFrom(runs);

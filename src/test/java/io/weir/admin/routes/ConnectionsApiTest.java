@@ -54,7 +54,7 @@ class ConnectionsApiTest {
                 .extracting(row -> row.path(0).asInt())
                 .containsExactly(1, 1);
         assertThat(compact.path("next")).isEqualTo(full.path("next"));
-        assertThat(rig.get("/api/v1/connections/compact?limit=5001").statusCode())
+        assertThat(rig.get("/api/v1/connections/compact?limit=3001").statusCode())
                 .isEqualTo(422);
     }
 
