@@ -4,6 +4,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Plural;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -87,12 +88,16 @@ public final class Maglev {
         /** A bitmap of the filled slots. It fits in the L1 cache, which speeds up the search for free slots. */
         private final long[] taken;
 
+        /** The free slots, once only this many are left. Below that number, {@link #lastFree} is the faster search. */
+        private final int[] last;
+
         Filling(int size, String[] names, int[] order) {
             this.size = size;
             this.next = new int[order.length];
             this.skip = new int[order.length];
             this.slots = new int[size];
             this.taken = new long[(size + 63) / 64];
+            this.last = new int[(int) Math.sqrt(size / 5.0)];
             for (int place = 0; place < order.length; place++) {
                 long hash = hash(names[order[place]]);
                 next[place] = (int) Long.remainderUnsigned(hash, size);
@@ -107,12 +112,14 @@ public final class Maglev {
             // in 4 rounds are taken as 2, 3, 2, 3. "carried" keeps the remainder for the next round. The inner loop
             // divides by repeated subtraction, because a division is slow.
             int[] carried = new int[quotas.length];
+            int left = size;
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {
                     int due = carried[place] + quotas[place];
                     while (due >= rounds) {
                         due -= rounds;
-                        slots[free(place)] = order[place];
+                        slots[left > last.length ? free(place) : lastFree(place, left)] = order[place];
+                        left--;
                     }
                     carried[place] = due;
                 }
@@ -134,6 +141,38 @@ public final class Maglev {
             int after = slot + back;
             next[place] = after + (after >> 31 & size);
             return slot;
+        }
+
+        /**
+         * Returns the same slot as {@link #free}, which would have to walk through most of a nearly full table. The
+         * size is prime, so the number of steps to each of the {@code left} free slots can be computed instead.
+         */
+        private int lastFree(int place, int left) {
+            if (left == last.length) {
+                BitSet filled = BitSet.valueOf(taken);
+                for (int i = 0; i < left; i++) {
+                    last[i] = filled.nextClearBit(i == 0 ? 0 : last[i - 1] + 1);
+                }
+            }
+            long inverse = inverse(skip[place], size);
+            int nearest = 0;
+            long fewest = size;
+            for (int i = 0; i < left; i++) {
+                long steps = (last[i] - next[place] + size) * inverse % size;
+                if (steps < fewest) {
+                    fewest = steps;
+                    nearest = i;
+                }
+            }
+            int slot = last[nearest];
+            last[nearest] = last[left - 1];
+            next[place] = (slot + skip[place]) % size;
+            return slot;
+        }
+
+        /** Returns the multiplicative inverse of a number modulo a prime. */
+        private static long inverse(int number, int prime) {
+            return number == 1 ? 1 : (prime - prime / number) * inverse(prime % number, prime) % prime;
         }
     }
 

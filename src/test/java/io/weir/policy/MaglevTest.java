@@ -158,4 +158,12 @@ class MaglevTest {
         Arrays.stream(slots).forEach(target -> counts[target]++);
         return counts;
     }
+
+    @Test
+    void the_last_slots_go_to_the_same_targets_as_with_plain_probing() {
+        String[] names = {"10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80", "10.0.0.4:80", "10.0.0.5:80"};
+        assertThat(IntStream.of(5, 251, 1021, 4099, 65537, 655373)
+                        .map(size -> Arrays.hashCode(Maglev.slots(names, new int[] {1, 7, 0, 3, 3}, size))))
+                .containsExactly(32354081, 726475966, 455718484, 154575377, 509757083, 13426169);
+    }
 }
