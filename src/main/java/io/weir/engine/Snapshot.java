@@ -89,6 +89,9 @@ public record Snapshot(
             if (this == other) {
                 return true;
             }
+            if (routes == other.routes && sniRoutes.isEmpty() && other.sniRoutes.isEmpty()) {
+                return weights(0, 1).equals(other.weights(0, 1));
+            }
             // A change usually replaces few of a proxy's groups, so skip the identical groups at both ends.
             int start = 0;
             int end = 1 + routes.size() + sniRoutes.size();

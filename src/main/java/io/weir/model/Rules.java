@@ -53,12 +53,12 @@ public final class Rules {
         List<Optional<Proxy>> known = proxies.stream().map(before).toList();
         boolean listenAsBefore = true; // if no listener has changed, the conflict check can be skipped
         for (int i = 0; i < proxies.size() && listenAsBefore; i++) {
-            Listen listen = proxies.get(i).listen();
-            Boolean localClients = proxies.get(i).option(ProxyOption.LOCAL_CLIENTS);
-            listenAsBefore = known.get(i)
-                    .filter(last -> last.listen().equals(listen)
-                            && last.option(ProxyOption.LOCAL_CLIENTS).equals(localClients))
-                    .isPresent();
+            Proxy last = known.get(i).orElse(null);
+            listenAsBefore = last == proxies.get(i)
+                    || last != null
+                            && last.listen().equals(proxies.get(i).listen())
+                            && last.option(ProxyOption.LOCAL_CLIENTS)
+                                    .equals(proxies.get(i).option(ProxyOption.LOCAL_CLIENTS));
         }
         List<String> named = listenAsBefore
                 ? List.of()

@@ -7,6 +7,7 @@ import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Target;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -60,7 +61,7 @@ final class ConfiguredTargets {
         for (Proxy proxy : desired.proxies()) {
             Set<Endpoint> endpoints = byProxy.get(proxy.name());
             if (endpoints != null) {
-                removeTargets(proxy.groups().toList(), endpoints, observed);
+                removeTargets(proxy, endpoints, observed);
                 TargetEndpoints.former(proxy, observed).forEach(endpoints::remove);
             }
         }
@@ -82,7 +83,7 @@ final class ConfiguredTargets {
             }
         }
         if (!gone.isEmpty() && after.isPresent()) {
-            removeTargets(after.get().groups().toList(), gone, observed);
+            removeTargets(after.get(), gone, observed);
         }
         return gone;
     }
@@ -93,7 +94,7 @@ final class ConfiguredTargets {
                         && other.get().sourceRoutes() == proxy.sourceRoutes()
                         && other.get().sniRoutes() == proxy.sniRoutes()
                 ? List.of(proxy.defaultGroup())
-                : proxy.groups().toList();
+                : groups(proxy);
     }
 
     private static boolean hasSameDestinations(Group one, Group other) {
@@ -105,12 +106,27 @@ final class ConfiguredTargets {
         return isSame;
     }
 
-    private static void removeTargets(List<Group> groups, Set<Endpoint> endpoints, Observed observed) {
-        for (int i = 0; i < groups.size() && !endpoints.isEmpty(); i++) {
-            for (Target target : groups.get(i).targets()) {
-                for (Endpoint endpoint : TargetEndpoints.endpoints(target, observed)) {
-                    endpoints.remove(endpoint);
-                }
+    /** Like {@link Proxy#groups}, but much faster than collecting that stream. */
+    private static List<Group> groups(Proxy proxy) {
+        List<Group> groups = new ArrayList<>(1 + proxy.sourceRoutes().size());
+        groups.add(proxy.defaultGroup());
+        proxy.sourceRoutes().forEach(route -> groups.add(route.group()));
+        proxy.sniRoutes().forEach(route -> groups.add(route.group()));
+        return groups;
+    }
+
+    private static void removeTargets(Proxy proxy, Set<Endpoint> endpoints, Observed observed) {
+        removeTargets(proxy.defaultGroup(), endpoints, observed);
+        for (int i = 0; i < proxy.sourceRoutes().size() && !endpoints.isEmpty(); i++) {
+            removeTargets(proxy.sourceRoutes().get(i).group(), endpoints, observed);
+        }
+        proxy.sniRoutes().forEach(route -> removeTargets(route.group(), endpoints, observed));
+    }
+
+    private static void removeTargets(Group group, Set<Endpoint> endpoints, Observed observed) {
+        for (Target target : group.targets()) {
+            for (Endpoint endpoint : TargetEndpoints.endpoints(target, observed)) {
+                endpoints.remove(endpoint);
             }
         }
     }

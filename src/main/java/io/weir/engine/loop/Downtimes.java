@@ -58,8 +58,9 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Forget the targets that were removed from the configuration. Finding them is slow, so a cheap test comes first.
-        // A removed target loses its health result. If every target in "periods" still has a result, none was removed.
+        // Forget the targets that were removed from the configuration. Finding them is slow, so a cheap test comes
+        // first. A removed target loses its health result. If every target in "periods" still has a result, none of
+        // them was removed.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

@@ -123,6 +123,15 @@ public record ObservedChanges(
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
     }
 
+    boolean touches(String proxy, List<SourceRoute> routes) {
+        for (int i = 0; !isNone() && i < routes.size(); i++) {
+            if (touches(proxy, routes.get(i).group())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Whether the weight of a target in the group may have changed. Always true if the group uses host names. */
     private boolean mayHaveChanged(String proxy, Group group) {
         for (Target target : group.targets()) {

@@ -144,7 +144,9 @@ final class ProxyParts {
                     before.map(ProxyPart::defaultGroup),
                     true,
                     true);
-            boolean hasHosts = proxy.sourceRoutes().stream().anyMatch(route -> route.source() instanceof Source.Host);
+            boolean hasHosts = hasSameRoutes()
+                    ? before.orElseThrow().hasHosts()
+                    : proxy.sourceRoutes().stream().anyMatch(route -> route.source() instanceof Source.Host);
             List<RoutePart.OfSource> made = routes(hasHosts);
             List<RoutePart.OfName> named = sniRoutes();
             ProxyPart part = new ProxyPart(
@@ -156,21 +158,30 @@ final class ProxyParts {
                     named,
                     hasHosts,
                     limits(defaultGroup, made, named),
-                    SnapshotBuilder.proxy(proxy, number, defaultGroup, made, named));
+                    SnapshotBuilder.proxy(proxy, number, defaultGroup, made, named, before));
             proxies.added().add(part);
             return part;
         }
 
+        private boolean hasSameRoutes() {
+            return before.isPresent() && before.get().proxy().sourceRoutes() == proxy.sourceRoutes();
+        }
+
+        /** Returns the previous list itself if no route has changed, so that later comparisons can skip it. */
         private List<RoutePart.OfSource> routes(boolean hasHosts) {
             List<RoutePart.OfSource> all = before.map(ProxyPart::routes).orElse(List.of());
-            int[] positions = Alignment.of(
-                    before.map(last -> last.proxy().sourceRoutes()).orElse(List.of()), proxy.sourceRoutes());
+
             boolean sameKeys = !hasHosts
                     && before.filter(last -> last.number() == number
                                     && last.listeners().isEmpty() == listeners.isEmpty()
                                     && !last.hasHosts())
                             .isPresent();
             boolean mayReuse = sameKeys && !hasNewWeightInputs;
+            if (mayReuse && hasSameRoutes() && !difference.touches(proxy.name(), proxy.sourceRoutes())) {
+                return all;
+            }
+            int[] positions = Alignment.of(
+                    before.map(last -> last.proxy().sourceRoutes()).orElse(List.of()), proxy.sourceRoutes());
             List<RoutePart.OfSource> made = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
                 if (positions[i] < 0) {

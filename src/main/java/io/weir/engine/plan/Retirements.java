@@ -72,9 +72,11 @@ public record Retirements(
                 return;
             }
             Set<Integer> former = nextListeners.computeIfAbsent(index, _ -> new HashSet<>());
-            listeners.getOrDefault(index, existing).stream()
-                    .filter(existing::contains)
-                    .forEach(former::add);
+            for (Integer proxy : listeners.getOrDefault(index, existing)) {
+                if (!former.contains(proxy) && existing.contains(proxy)) {
+                    former.add(proxy);
+                }
+            }
             boolean isDetachedByOperator =
                     Boolean.FALSE.equals(state.overrides().get(name));
             if (!isUnwanted || isDetachedByOperator) {
@@ -101,16 +103,21 @@ public record Retirements(
 
     /** Returns the ids of the proxies that listen on each interface, by interface index. */
     static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
-        Map<Integer, Set<Integer>> listening = new HashMap<>();
+        Map<String, Set<Integer>> byName = new HashMap<>();
         for (Proxy proxy : state.desired().orElseThrow().proxies()) {
             for (String name : state.observed().interfaces(proxy)) {
-                Hooks.link(state, name)
-                        .ifPresent(link -> listening
-                                .computeIfAbsent(link.index(), _ -> new HashSet<>())
-                                .add(proxies.getOrDefault(proxy.name(), 0)));
+                byName.computeIfAbsent(name, _ -> new HashSet<>()).add(proxies.getOrDefault(proxy.name(), 0));
             }
         }
+        Map<Integer, Set<Integer>> listening = new HashMap<>();
+        byName.forEach((name, ids) ->
+                Hooks.link(state, name).ifPresent(link -> listening.merge(link.index(), ids, Retirements::union)));
         return listening;
+    }
+
+    private static Set<Integer> union(Set<Integer> into, Set<Integer> more) {
+        into.addAll(more);
+        return into;
     }
 
     /** Returns the ids of the proxies that have a flow of at least this age. */

@@ -39,12 +39,15 @@ public final class SnapshotBuilder {
             int number,
             GroupPart defaultGroup,
             List<RoutePart.OfSource> routes,
-            List<RoutePart.OfName> sniRoutes) {
+            List<RoutePart.OfName> sniRoutes,
+            Optional<ProxyPart> before) {
         return new ProxyStatus(
                 proxy,
                 number,
                 defaultGroup.status(),
-                MappedList.of(routes, RoutePart.OfSource::status),
+                before.isPresent() && before.get().routes() == routes
+                        ? before.get().status().routes()
+                        : MappedList.of(routes, RoutePart.OfSource::status),
                 MappedList.of(sniRoutes, RoutePart.OfName::status));
     }
 

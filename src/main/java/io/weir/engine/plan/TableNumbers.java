@@ -150,10 +150,15 @@ final class TableNumbers {
             case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
             case ROUND_ROBIN -> RoundRobinTable.slots(weights, size);
         };
+        return Slots.of(replaced(positions, targets), staying);
+    }
+
+    /** Replaces each position with the target index at that position. */
+    private static int[] replaced(int[] positions, int[] targets) {
         for (int slot = 0; slot < positions.length; slot++) {
             positions[slot] = targets[positions[slot]];
         }
-        return Slots.of(positions, staying);
+        return positions;
     }
 
     void claim(GroupKind kind) {
