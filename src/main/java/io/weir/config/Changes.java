@@ -147,7 +147,7 @@ public final class Changes {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
-    /** Returns routes or targets by name. Skips those known to be unchanged in {@code other}, to save converting them. */
+    /** Returns routes or targets by name. To save work, skips those that are known to be equal in {@code other}. */
     private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {

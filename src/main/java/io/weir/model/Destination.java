@@ -24,6 +24,17 @@ public sealed interface Destination {
         public int port() {
             return endpoint.port();
         }
+
+        /** Implemented by hand because a record's generated equals() is slow, and a reload compares every target. */
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Fixed fixed && endpoint.equals(fixed.endpoint);
+        }
+
+        @Override
+        public int hashCode() {
+            return endpoint.hashCode();
+        }
     }
 
     /**

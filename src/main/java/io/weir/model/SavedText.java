@@ -12,6 +12,7 @@ import java.util.Arrays;
 public final class SavedText {
 
     private static final char MARK = '\ufeff';
+    private static final char REPLACEMENT = '\ufffd';
 
     private SavedText() {}
 
@@ -44,6 +45,14 @@ public final class SavedText {
 
     /** Decodes the bytes, and removes the byte-order mark. */
     public static String decode(byte[] bytes) throws NoTextException {
+        String text = new String(bytes, charset(bytes));
+        if (text.indexOf(REPLACEMENT) >= 0) { // either the bytes are invalid, or the text really has this character
+            requireValid(bytes);
+        }
+        return !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;
+    }
+
+    private static void requireValid(byte[] bytes) throws NoTextException {
         CharsetDecoder decoder = charset(bytes).newDecoder();
         CharBuffer out = CharBuffer.allocate(bytes.length);
         CoderResult result = decoder.decode(ByteBuffer.wrap(bytes), out, true);
@@ -52,7 +61,6 @@ public final class SavedText {
             throw new NoTextException(1
                     + (int) text.chars().filter(character -> character == '\n').count());
         }
-        return !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;
     }
 
     /** Like {@link #decode}, but falls back to Latin-1, for files whose comments may use any encoding. */

@@ -27,4 +27,18 @@ public record Target(Destination destination, int weight, Optional<HealthCheck> 
     public static Target of(Endpoint endpoint, int weight) {
         return new Target(new Destination.Fixed(endpoint), weight, Optional.empty());
     }
+
+    /** Implemented by hand because a record's generated equals() is slow, and a reload compares every target. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Target target
+                && weight == target.weight
+                && destination.equals(target.destination)
+                && healthCheck.equals(target.healthCheck);
+    }
+
+    @Override
+    public int hashCode() {
+        return (destination.hashCode() * 31 + weight) * 31 + healthCheck.hashCode();
+    }
 }

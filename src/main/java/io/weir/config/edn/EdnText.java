@@ -66,8 +66,8 @@ final class EdnText implements Parseable {
     }
 
     /**
-     * Reads the current token if it is a plain keyword, string or integer. Nearly all tokens of a configuration are, and
-     * the scanner would take several times as long for them. For any other token, reads nothing and returns null.
+     * Reads the current token if it is a plain keyword, string or integer. Nearly all tokens of a configuration are
+     * plain, and the scanner is much slower. For any other token, reads nothing and returns null.
      */
     @Nullable
     Edn plainToken() {

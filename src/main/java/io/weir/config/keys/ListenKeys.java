@@ -10,6 +10,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,11 +79,7 @@ public final class ListenKeys {
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);
         Optional<List<Protocol>> protocols = keys.key("protocols", "transport protocols to accept")
-                .maybe(
-                        PROTOCOLS,
-                        "`[:tcp :udp]`",
-                        listen ->
-                                Optional.of(listen.protocols().stream().sorted().toList()));
+                .maybe(PROTOCOLS, "`[:tcp :udp]`", listen -> Optional.of(List.copyOf(EnumSet.copyOf(listen.protocols()))));
         if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {

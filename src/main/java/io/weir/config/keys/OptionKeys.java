@@ -48,8 +48,12 @@ final class OptionKeys {
                         .maybe(
                                 kind,
                                 otherwise,
-                                proxy -> Optional.of(proxy.option(option)).filter(value -> !value.equals(fallback)))
+                                proxy -> unless(fallback, proxy.option(option)))
                         .orElse(fallback));
+    }
+
+    private static <T> Optional<T> unless(T fallback, T value) {
+        return value.equals(fallback) ? Optional.empty() : Optional.of(value);
     }
 
     /** Reads an option without a default. {@code otherwise} documents what happens if the option is omitted. */

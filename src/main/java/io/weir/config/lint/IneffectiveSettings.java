@@ -94,6 +94,7 @@ public final class IneffectiveSettings {
         return desired.proxies().stream()
                 .flatMap(
                         proxy -> proxy.groups()
+                                .filter(group -> group.targets().size() > 1)
                                 .filter(group -> group.targets().stream() // skip groups with discovered targets
                                         .allMatch(target -> TargetSource.of(target.destination())
                                                 .isEmpty()))
