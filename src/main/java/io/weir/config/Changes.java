@@ -6,9 +6,9 @@ import io.weir.config.keys.SettingsKeys;
 import io.weir.config.schema.Key;
 import io.weir.config.schema.Key.Restart;
 import io.weir.config.schema.Structure;
+import io.weir.config.schema.WrittenList;
 import io.weir.model.Change;
 import io.weir.model.Desired;
-import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.TargetSource;
 import java.util.ArrayList;
@@ -147,13 +147,14 @@ public final class Changes {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
-    /** Returns routes or targets by name. To save work, skips those that are known to be equal in {@code other}. */
+    /**
+     * Returns routes or targets by name. To save work, omits each item that {@code other} has at the same index. Names
+     * are unique within a list, so such an item cannot be part of a change.
+     */
     private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {
-            if (!(maps instanceof MappedList<?, ?> these
-                    && other instanceof MappedList<?, ?> those
-                    && these.hasSameSource(those, i))) {
+            if (!WrittenList.haveSameItem(maps, other, i)) {
                 Map<?, ?> item = (Map<?, ?>) maps.get(i);
                 named.putIfAbsent(name(item), item);
             }

@@ -23,14 +23,6 @@ public final class MappedList<S, T> extends AbstractList<T> {
         return new MappedList<>(sources, view);
     }
 
-    /** Whether both lists compute the element at this index from equal sources, in the same way. */
-    public boolean hasSameSource(MappedList<?, ?> other, int index) {
-        return view == other.view
-                && index < size()
-                && index < other.size()
-                && sources.get(index).equals(other.sources.get(index));
-    }
-
     @Override
     public T get(int index) {
         return view.apply(sources.get(index));

@@ -8,10 +8,10 @@ import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Section;
 import io.weir.config.schema.Value;
+import io.weir.config.schema.WrittenList;
 import io.weir.model.Destination;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
-import io.weir.model.MappedList;
 import io.weir.model.PortRange;
 import io.weir.model.Target;
 import io.weir.model.TargetOptions;
@@ -71,7 +71,7 @@ public final class GroupKind implements Kind<Group> {
             boolean isOptional = !optional.isEmpty() && optional.contains(target.destination());
             members.add(new Member(target, group.options(target), isOptional));
         }
-        return MappedList.of(members, WRITER);
+        return new WrittenList<>(members, WRITER);
     }
 
     @Override
