@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** Writes a configuration as EDN. {@link ConfigFile} reads it back to an equal configuration. */
 public final class ConfigText {
@@ -94,12 +95,24 @@ public final class ConfigText {
         text.append('"');
         int written = 0;
         for (int i = 0; i < string.length(); i++) {
-            char next = string.charAt(i);
-            if (next == '\\' || next == '"' || next == '\n' || next == '\r' || next == '\t') {
-                text.append(string, written, i).append('\\').append("\\\"nrt".charAt("\\\"\n\r\t".indexOf(next)));
+            String escape = escape(string.charAt(i));
+            if (escape != null) {
+                text.append(string, written, i).append(escape);
                 written = i + 1;
             }
         }
         text.append(string.substring(written)).append('"');
+    }
+
+    /** Returns the escape sequence for a character in a string, or null if the character needs none. */
+    private static @Nullable String escape(char character) {
+        return switch (character) {
+            case '\\' -> "\\\\";
+            case '"' -> "\\\"";
+            case '\n' -> "\\n";
+            case '\r' -> "\\r";
+            case '\t' -> "\\t";
+            default -> null;
+        };
     }
 }

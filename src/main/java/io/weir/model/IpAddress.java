@@ -210,12 +210,13 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
                 bits = bits << 8 | octet;
                 octets++;
                 octet = -1;
+            } else if (next >= '0' && next <= '9' && octet != 0) { // no digit may follow a leading zero
+                octet = 10 * Math.max(octet, 0) + (next - '0');
             } else {
-                boolean followsZero = octet == 0;
-                octet = 10 * Math.max(octet, 0) + next - '0';
-                if (next < '0' || next > '9' || followsZero || octet > 255) {
-                    throw noAddress(text);
-                }
+                throw noAddress(text);
+            }
+            if (octet > 255) {
+                throw noAddress(text);
             }
         }
         if (octets != 4) {

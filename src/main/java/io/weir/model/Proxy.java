@@ -206,7 +206,7 @@ public record Proxy(
         return groups().map(Group::targets).mapMulti(List::forEach);
     }
 
-    /** Like {@code targets().anyMatch(test)}, but several times as fast. Each change tests all proxies in this way. */
+    /** Like {@code targets().anyMatch(test)}, but faster. Every configuration change calls this for all proxies. */
     boolean hasTarget(Predicate<Target> test) {
         if (defaultGroup.hasTarget(test)) {
             return true;

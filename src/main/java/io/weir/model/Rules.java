@@ -53,12 +53,8 @@ public final class Rules {
         List<Optional<Proxy>> known = proxies.stream().map(before).toList();
         boolean listenAsBefore = true; // if no listener has changed, the conflict check can be skipped
         for (int i = 0; i < proxies.size() && listenAsBefore; i++) {
-            Proxy last = known.get(i).orElse(null);
-            listenAsBefore = last == proxies.get(i)
-                    || last != null
-                            && last.listen().equals(proxies.get(i).listen())
-                            && last.option(ProxyOption.LOCAL_CLIENTS)
-                                    .equals(proxies.get(i).option(ProxyOption.LOCAL_CLIENTS));
+            Optional<Proxy> last = known.get(i);
+            listenAsBefore = last.isPresent() && hasSameListeners(last.get(), proxies.get(i));
         }
         List<String> named = listenAsBefore
                 ? List.of()
@@ -84,6 +80,12 @@ public final class Rules {
         }
         BoundTargets.check(proxies, settings, found);
         checkHealthPorts(proxies, settings, found);
+    }
+
+    private static boolean hasSameListeners(Proxy one, Proxy other) {
+        return one == other
+                || (one.listen().equals(other.listen())
+                        && one.option(ProxyOption.LOCAL_CLIENTS).equals(other.option(ProxyOption.LOCAL_CLIENTS)));
     }
 
     private static boolean hasSameClients(Proxy one, Proxy other) {
@@ -236,10 +238,12 @@ public final class Rules {
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());
-        return group.hasTarget(target -> !seen.add(
-                !hasNames && target.destination() instanceof Destination.Fixed fixed
-                        ? fixed.endpoint()
-                        : target.destination().text()));
+        for (Target target : group.targets()) {
+            if (!seen.add(hasNames ? target.destination().text() : target.destination())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether a group has a target of this address family. A host name can resolve to either family. */

@@ -21,6 +21,9 @@ final class EdnText implements Parseable {
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
 
+    /** Longer strings and keywords are left to the scanner, which enforces {@link #MAX_TOKEN}. */
+    private static final int MAX_PLAIN_LENGTH = 100;
+
     /** Any integer with this many digits fits into a long. */
     private static final int MAX_PLAIN_DIGITS = 18;
 
@@ -68,6 +71,9 @@ final class EdnText implements Parseable {
     /**
      * Reads the current token if it is a plain keyword, string or integer. Nearly all tokens of a configuration are
      * plain, and the scanner is much slower. For any other token, reads nothing and returns null.
+     *
+     * <p>A plain keyword has only lower-case letters and hyphens. A plain string has no escape sequences, tabs or line
+     * breaks. A plain integer has no sign, suffix or leading zero.
      */
     @Nullable
     Edn plainToken() {
@@ -84,7 +90,7 @@ final class EdnText implements Parseable {
     private @Nullable Edn plainString() {
         int end = position + 1;
         char next = charAt(end);
-        while (next >= ' ' && next != '"' && next != '\\' && end - position < MAX_WORD) {
+        while (next >= ' ' && next != '"' && next != '\\' && end - position < MAX_PLAIN_LENGTH) {
             next = charAt(++end);
         }
         if (next != '"') {
@@ -97,7 +103,7 @@ final class EdnText implements Parseable {
     private @Nullable Edn plainKeyword() {
         int end = position + 1;
         char next = charAt(end);
-        while ((isLowerCase(next) || next == '-') && end - position < MAX_WORD) {
+        while ((isLowerCase(next) || next == '-') && end - position < MAX_PLAIN_LENGTH) {
             next = charAt(++end);
         }
         if (!endsPlainToken(next)) {

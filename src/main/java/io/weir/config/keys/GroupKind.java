@@ -136,7 +136,10 @@ public final class GroupKind implements Kind<Group> {
         }
     }
 
-    /** Returns an object that compares and prints like {@link Destination#text}, without formatting an address. */
+    /**
+     * Returns an object that compares and prints like {@link Destination#text}, without formatting an address. A host
+     * name never equals an address, because {@code :host} refuses addresses.
+     */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();
     }

@@ -28,14 +28,14 @@ final class OptionKeys {
     }
 
     <E extends Enum<E>> E oneOf(String name, String meaning, ProxyOption<E> option) {
-        return keys.skips(name)
+        return keys.skipIfMissing(name)
                 ? option.defaultValue()
                 : optional(name, meaning, Kind.oneOf(option.defaultValue().getDeclaringClass()), option);
     }
 
     <T> T optional(String name, String meaning, Kind<T> kind, ProxyOption<T> option) {
         T fallback = option.defaultValue();
-        if (keys.skips(name)) {
+        if (keys.skipIfMissing(name)) {
             return fallback;
         }
         Object written = kind.write(fallback);
@@ -45,21 +45,18 @@ final class OptionKeys {
         return set(
                 option,
                 keys.key(name, meaning)
-                        .maybe(
-                                kind,
-                                otherwise,
-                                proxy -> unless(fallback, proxy.option(option)))
+                        .maybe(kind, otherwise, proxy -> unlessDefault(proxy.option(option), fallback))
                         .orElse(fallback));
     }
 
-    private static <T> Optional<T> unless(T fallback, T value) {
+    private static <T> Optional<T> unlessDefault(T value, T fallback) {
         return value.equals(fallback) ? Optional.empty() : Optional.of(value);
     }
 
     /** Reads an option without a default. {@code otherwise} documents what happens if the option is omitted. */
     <T> Optional<T> maybe(
             String name, String meaning, Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
-        return keys.skips(name)
+        return keys.skipIfMissing(name)
                 ? Optional.empty()
                 : set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));
     }

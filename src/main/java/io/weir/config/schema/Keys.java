@@ -75,11 +75,13 @@ public final class Keys<R> {
     }
 
     /**
-     * Whether a key need not be declared, because a configuration is being parsed and omits the key. This saves
-     * building declarations for the many keys that a proxy rarely has.
+     * Marks a key as read if the configuration being parsed omits it. The caller can then use the default without
+     * building the key's declaration, which saves time for the many keys that a proxy rarely has.
+     *
+     * @return whether the key was skipped; always false while the declarations are being collected
      */
-    public boolean skips(String name) {
-        return declared == null && section.skips(name);
+    public boolean skipIfMissing(String name) {
+        return declared == null && section.skipIfMissing(name);
     }
 
     public String place() {

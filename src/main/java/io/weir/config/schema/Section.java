@@ -76,9 +76,13 @@ public final class Section {
         return value.isEmpty() ? Optional.empty() : reader.read(value.get());
     }
 
-    /** Whether the key is missing. If so, it counts as read. */
-    boolean skips(String key) {
-        return !has(key) && known.add(key);
+    /** Marks a key as read if it is missing or nil, and returns whether it did so. */
+    boolean skipIfMissing(String key) {
+        if (has(key)) {
+            return false;
+        }
+        known.add(key);
+        return true;
     }
 
     /** Reads a key, or returns the inherited {@code fallback} if the key is missing. An explicit nil returns empty. */

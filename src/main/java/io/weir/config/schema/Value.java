@@ -17,6 +17,7 @@ public final class Value {
     private final ConfigFindings findings;
 
     // Paths are needed only for errors, so a value keeps just its own step: its key, or else its index in a vector.
+    // A value without a parent keeps its whole path in key.
     private final @Nullable Value parent;
     private final @Nullable String key;
     private final int index;
