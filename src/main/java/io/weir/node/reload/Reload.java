@@ -101,6 +101,7 @@ public final class Reload {
     private synchronized List<Change> run(
             String why, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
         record.begin();
+        // Closing the executor waits for its tasks, so even a refused reload leaves no work behind that holds heap.
         try (ExecutorService describer = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("weir-reload-description").daemon().factory())) {
             Wanted wanted = reading.get();
@@ -111,19 +112,22 @@ public final class Reload {
                 requireNames(wanted, running);
             }
             // Describing a large configuration takes about as long as applying it, so do both at the same time.
-            CompletableFuture<Description> describing =
-                    CompletableFuture.supplyAsync(() -> Description.of(running, wanted), describer);
+            CompletableFuture<List<Change>> differences =
+                    CompletableFuture.supplyAsync(() -> Changes.between(running, wanted.desired()), describer);
+            CompletableFuture<String> text =
+                    CompletableFuture.supplyAsync(() -> ConfigText.compact(wanted.desired()), describer);
+            CompletableFuture<List<String>> warnings =
+                    CompletableFuture.supplyAsync(wanted.file()::warnings, describer);
             Optional<Change> keyring = apply(wanted);
-            Description description = describing.join();
             List<Change> changes =
-                    Stream.concat(description.changes().stream(), keyring.stream()).toList();
-            record.recordConfiguration(description.text());
+                    Stream.concat(differences.join().stream(), keyring.stream()).toList();
+            record.recordConfiguration(text.join());
             wanted.file().path().ifPresent(_ -> {
                 unsaved.read(wanted.desired());
                 record.recordOwnFile(wanted.file().desired());
             });
             done(why, changes);
-            description.warnings().forEach(LOG::warn);
+            warnings.join().forEach(LOG::warn); // last, because finding them reads files, which may be slow
             return changes;
         } catch (ConfigException | RefusedException refused) {
             refused(count, Result.REFUSED, why, refused);
@@ -182,17 +186,7 @@ public final class Reload {
         return cluster.change();
     }
 
-    /** What a reload reports and records about a configuration. */
-    private record Description(List<Change> changes, String text, List<String> warnings) {
-
-        static Description of(Desired running, Wanted wanted) {
-            return new Description(
-                    Changes.between(running, wanted.desired()),
-                    ConfigText.compact(wanted.desired()),
-                    wanted.file().warnings());
-        }
-    }
-
+    /** Drops the proxies. Only settings can need a restart, and comparing the proxies takes long. */
     private static Desired settingsOf(Desired desired) {
         return new Desired(List.of(), desired.settings());
     }
