@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.keys.GroupKind;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.Target;
+import io.weir.model.TargetOptions;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class WrittenListTest {
+
+    private static final Kind<List<Integer>> PORTS = Kind.vectorOf(Kind.port(), "");
+
+    private static List<?> written(Kind<List<Integer>> kind, Integer... values) {
+        return (List<?>) kind.write(List.of(values));
+    }
+
+    @Test
+    void items_are_the_same_if_their_index_value_and_writer_are_the_same() {
+        List<?> ports = written(PORTS, 80, 443);
+
+        assertThat(WrittenList.haveSameItem(ports, written(PORTS, 80, 8443), 0)).isTrue();
+        assertThat(WrittenList.haveSameItem(ports, written(PORTS, 80, 8443), 1)).isFalse();
+        assertThat(WrittenList.haveSameItem(ports, written(PORTS, 80), 1)).isFalse();
+        assertThat(WrittenList.haveSameItem(ports, new WrittenList<>(List.of(80), port -> -port), 0))
+                .isFalse();
+    }
+
+    @Test
+    void targets_that_differ_only_in_their_options_are_not_the_same() {
+        Target first = Target.of(Endpoint.parse("10.0.0.1:80"), 100);
+        Target second = Target.of(Endpoint.parse("10.0.0.2:80"), 100);
+        List<Target> targets = List.of(first, second);
+        TargetOptions backup = new TargetOptions(Optional.empty(), true, 0);
+        List<?> before = GroupKind.ANY.write(new Group(targets));
+        List<?> after = GroupKind.ANY.write(new Group(targets, Map.of(second.destination(), backup)));
+
+        assertThat(WrittenList.haveSameItem(before, after, 0)).isTrue();
+        assertThat(WrittenList.haveSameItem(before, after, 1)).isFalse();
+    }
+}
