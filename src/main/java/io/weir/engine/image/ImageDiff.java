@@ -20,19 +20,31 @@ import java.util.function.Predicate;
  * Computes the writes that change the installed map contents into the desired ones. The writes are ordered so that no
  * entry ever refers to a missing entry. Additions come first: settings, targets, Maglev tables, groups, ports, routes,
  * listeners and attachments. Removals follow: attachments, listeners, routes, ports, groups and targets.
+ *
+ * <p>Listeners and routes can overlap. The most specific one is added first and removed last. Otherwise a wider one
+ * would briefly get connections that belong to the more specific one.
  */
 public final class ImageDiff {
 
     private static final Comparator<GroupKey> GROUPS =
             Comparator.comparing(GroupKey::group).thenComparing(GroupKey::family);
 
+    private static final Comparator<Image.Match> ROUTE_PRECEDENCE = Comparator.comparingInt(ImageDiff::rank);
+
+    private static final Comparator<Image.ServiceKey> SERVICE_PRECEDENCE = Comparator.comparingInt(ImageDiff::rank);
+
+    /** Gives listeners of equal precedence a reproducible order. */
     private static final Comparator<Image.ServiceKey> SERVICES = Comparator.comparing(
                     (Image.ServiceKey key) -> key.address().orElse(null),
                     Comparator.nullsFirst(Comparator.<IpAddress>naturalOrder()))
             .thenComparingInt(Image.ServiceKey::interfaceIndex)
             .thenComparingInt(Image.ServiceKey::port)
-            .thenComparingInt(Image.ServiceKey::portBits)
             .thenComparing(Image.ServiceKey::protocol);
+
+    /** The rank of a listener without a VIP starts here, above the ranks of all port ranges. */
+    private static final int WITHOUT_VIP = 32;
+
+    private static final int LONGEST_PREFIX = 128;
 
     private final Image installed;
     private final Image image;
@@ -42,15 +54,15 @@ public final class ImageDiff {
     private final Map<Image.Match, Image.Route> newRoutes;
 
     /** The numbers of the target groups that new or changed listeners and routes use. */
-    private final Set<Integer> next = new HashSet<>();
+    private final Set<Integer> groupsOfNewUsers = new HashSet<>();
 
     private ImageDiff(Image installed, Image image) {
         this.installed = installed;
         this.image = image;
         this.newServices = changed(installed.services(), image.services());
         this.newRoutes = changed(installed.routes(), image.routes());
-        newServices.values().forEach(service -> next.add(service.group()));
-        newRoutes.values().forEach(route -> next.add(route.group()));
+        newServices.values().forEach(service -> groupsOfNewUsers.add(service.group()));
+        newRoutes.values().forEach(route -> groupsOfNewUsers.add(route.group()));
     }
 
     public static List<Write> diff(Image installed, Image image) {
@@ -65,13 +77,14 @@ public final class ImageDiff {
             writes.add(new Write.PutParameters(image.parameters()));
         }
         puts(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
-        puts(changed(installed.slots(), image.slots()),
+        puts(
+                changed(installed.slots(), image.slots()),
                 Comparator.comparing(Slice::offset).thenComparing(Slice::size),
                 Write.PutSlots::new);
         puts(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
         // A group may still have an obsolete Maglev table for IPv4 or IPv6. Remove that table now if a new listener or
         // route is about to use the group. Otherwise new connections could be sent to the table's old targets.
-        removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> next.contains(key.group()));
+        removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, this::hasNewUser);
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
@@ -79,27 +92,41 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, before | bits));
             }
         });
-        puts(newRoutes, routeOrder(1), ImageDiff::put);
-        puts(newServices, SERVICES, Write.PutService::new);
+        puts(newRoutes, ROUTE_PRECEDENCE.thenComparing(ImageDiff::compareEqualRanks), ImageDiff::put);
+        puts(newServices, SERVICE_PRECEDENCE.thenComparing(SERVICES), Write.PutService::new);
         puts(changed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), Write.Attach::new);
     }
 
     private void removals() {
         removes(installed.hooks(), image.hooks(), Comparator.naturalOrder(), Write.Detach::new, _ -> true);
-        removes(installed.services(), image.services(), SERVICES, Write.RemoveService::new, _ -> true);
-        removes(installed.routes(), image.routes(), routeOrder(-1), ImageDiff::removal, _ -> true);
+        removes(
+                installed.services(),
+                image.services(),
+                SERVICE_PRECEDENCE.reversed().thenComparing(SERVICES),
+                Write.RemoveService::new,
+                _ -> true);
+        removes(
+                installed.routes(),
+                image.routes(),
+                ROUTE_PRECEDENCE.reversed().thenComparing(ImageDiff::compareEqualRanks),
+                ImageDiff::removal,
+                _ -> true);
         new TreeMap<>(SharedMap.without(installed.ports(), image.ports())).forEach((port, before) -> {
             int bits = image.ports().getOrDefault(port, 0);
             if ((before & ~bits) != 0) {
                 writes.add(new Write.PutPort(port, bits));
             }
         });
-        removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> !next.contains(key.group()));
+        removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> !hasNewUser(key));
         new TreeMap<>(SharedMap.without(installed.targets(), image.targets())).forEach((index, endpoint) -> {
             if (!image.targets().containsKey(index)) {
                 writes.add(new Write.RemoveTarget(index, endpoint));
             }
         });
+    }
+
+    private boolean hasNewUser(GroupKey key) {
+        return groupsOfNewUsers.contains(key.group());
     }
 
     private <K, V> void puts(Map<K, V> entries, Comparator<? super K> order, BiFunction<K, V, Write> write) {
@@ -121,28 +148,32 @@ public final class ImageDiff {
         return changed;
     }
 
-    /**
-     * Ranks routes so that the most specific is added first and removed last. Otherwise a wildcard route would briefly
-     * get connections that belong to the more specific route.
-     */
-    private static int precedence(Image.Match match) {
-        return match instanceof Image.SniKey key ? key.name().startsWith("*") ? 1 : 0 : 2;
+    /** Ranks routes as the data path tries them: exact names, wildcard names, then prefixes from long to short. */
+    private static int rank(Image.Match match) {
+        if (match instanceof Image.RouteKey key) { // a pattern switch is too slow for sorting many routes
+            return 2 + LONGEST_PREFIX - key.source().prefixLength();
+        }
+        return ((Image.SniKey) match).name().startsWith("*") ? 1 : 0;
     }
 
-    /** @param direction 1 for the order of additions, and -1 for the order of removals */
-    private static Comparator<Image.Match> routeOrder(int direction) {
-        return (one, other) -> {
-            int byPrecedence = direction * (precedence(one) - precedence(other));
-            int byProxy = byPrecedence != 0 ? byPrecedence : Integer.compare(one.proxy(), other.proxy());
-            if (byProxy != 0) {
-                return byProxy;
-            }
-            if (one instanceof Image.RouteKey first && other instanceof Image.RouteKey second) {
-                int byAddress = first.source().address().compareTo(second.source().address());
-                return byAddress != 0 ? byAddress : second.source().prefixLength() - first.source().prefixLength();
-            }
-            return ((Image.SniKey) one).name().compareTo(((Image.SniKey) other).name());
-        };
+    /**
+     * Ranks listeners as the data path tries them (see {@code bpf/select/listener.h}): VIPs before interfaces, and
+     * within each a single port first, then blocks of ports from small to large.
+     */
+    private static int rank(Image.ServiceKey key) {
+        int byPorts = key.portBits() == 0 ? 0 : 1 + Character.SIZE - key.portBits();
+        return key.address().isPresent() ? byPorts : WITHOUT_VIP + byPorts;
+    }
+
+    /** Gives routes of equal rank a reproducible order. Such routes are both source routes or both SNI routes. */
+    private static int compareEqualRanks(Image.Match one, Image.Match other) {
+        if (one.proxy() != other.proxy()) {
+            return Integer.compare(one.proxy(), other.proxy());
+        }
+        if (one instanceof Image.RouteKey first && other instanceof Image.RouteKey second) {
+            return first.source().address().compareTo(second.source().address());
+        }
+        return ((Image.SniKey) one).name().compareTo(((Image.SniKey) other).name());
     }
 
     private static Write put(Image.Match match, Image.Route route) {
