@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.facts.Event;
+import io.weir.engine.image.Image;
+import io.weir.engine.plan.ImagePlan;
+import io.weir.engine.plan.ImagePlanner;
+import io.weir.engine.plan.Installed;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.IpAddress;
+import io.weir.model.SourceRoute;
+import io.weir.model.SourceRoute.Source;
+import io.weir.testing.Seed;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The engine reuses the unchanged parts of its previous plan. The result must equal a plan made from scratch. */
+class IncrementalPlanTest {
+
+    private static final List<String> PROXIES = List.of(
+            "web: eth0 80 -> 10.0.0.1:80 10.0.0.2:80; 10.1.0.0/16 -> 10.0.0.2:80 10.0.0.3:80;"
+                    + " 10.1.2.0/24 -> app.example:80; 10.2.0.0/16 -> [fe80::1%eth1]:80 10.0.0.4:80",
+            "api: eth1 81 tcp -> 10.0.0.3:80; 10.1.0.0/16 -> 10.0.0.1:80 10.0.0.4:80;"
+                    + " sni a.example -> 10.0.0.1:80 app.example:80");
+    private static final List<String> SOURCES = List.of("10.1.0.0/16", "10.1.2.0/24", "10.2.0.0/16", "pc.example");
+    private static final List<String> LINKS = List.of("eth0=2 eth1=3", "eth0=2 eth1=4", "eth0=2", "eth1=3");
+
+    @Test
+    void an_updated_plan_equals_a_new_plan_after_each_random_change() {
+        Seed.times(20, random -> {
+            Rig rig = new Rig();
+            rig.dataplane.emptyGroups = true; // all targets of a group may be drained
+            rig.links(LINKS.getFirst());
+            rig.tell(new Event.PathsChanged(Map.of()));
+            resolve(rig, random);
+            assertThat(rig.apply(PROXIES.toArray(String[]::new))).isCompleted();
+            for (int i = 0; i < 50; i++) {
+                change(rig, random);
+                assertMatchesNewPlan(rig);
+            }
+        });
+    }
+
+    /** Makes one random change. The engine refuses some of them, such as the removal of a missing route. */
+    private static void change(Rig rig, Random random) {
+        String proxy = pick(List.of("web", "api"), random);
+        Source source = ProxyText.source(pick(SOURCES, random));
+        Optional<Source> route = random.nextBoolean() ? Optional.of(source) : Optional.empty();
+        Endpoint target = Endpoint.of(address(random).toString(), 80);
+        switch (random.nextInt(10)) {
+            case 0 -> rig.links(pick(LINKS, random));
+            case 1 -> resolve(rig, random);
+            case 2 -> rig.submit(new Event.AddRoute(proxy, new SourceRoute(source, group(random), false)));
+            case 3 -> rig.submit(new Event.RemoveRoute(proxy, source));
+            case 4 -> rig.submit(new Event.ReplaceTargets(proxy, route, group(random)));
+            case 5 ->
+                rig.submit(new Event.SetWeight(proxy, route, Optional.empty(), target.toString(), random.nextInt(4)));
+            case 6 -> rig.submit(new Event.ForceHealth(proxy, target, Optional.of(random.nextBoolean())));
+            case 7 -> rig.submit(new Event.StartDrain(Optional.of(proxy), target, Optional.empty(), Map.of()));
+            case 8 -> rig.submit(new Event.Undrain(Optional.of(proxy), target));
+            default -> rig.pass(random.nextInt(30_000));
+        }
+    }
+
+    private static void resolve(Rig rig, Random random) {
+        rig.tell(new Event.NamesResolved(
+                Map.of("app.example", List.of(address(random)), "pc.example", List.of(address(random))), Map.of()));
+    }
+
+    private static IpAddress address(Random random) {
+        return IpAddress.parse("10.0.0." + random.nextInt(1, 5));
+    }
+
+    private static Group group(Random random) {
+        String other = pick(List.of("10.0.0.9:80", "app.example:80", "[fe80::1%eth1]:80"), random);
+        return ProxyText.group(address(random) + ":80 " + other);
+    }
+
+    private static String pick(List<String> choices, Random random) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    private static void assertMatchesNewPlan(Rig rig) {
+        Image installed = rig.dataplane.read();
+        Image empty = Image.empty(installed.parameters());
+        ImagePlan fresh = ImagePlanner.derive(
+                rig.engine.state(),
+                ImagePlan.recovered(empty, 0, rig.now),
+                new Installed(empty, Set.of(), Set.of(), Map::of, false),
+                rig.now);
+
+        assertThat(forwarding(installed)).isEqualTo(forwarding(fresh.image()));
+        assertThat(weights(rig.engine.snapshot().proxies().stream())).isEqualTo(weights(fresh.statuses()));
+    }
+
+    private static List<String> weights(Stream<ProxyStatus> proxies) {
+        return proxies.flatMap(ProxyStatus::allTargets)
+                .map(target -> target.endpoint() + " " + target.weight() + " " + target.reason())
+                .toList();
+    }
+
+    /** Describes where each listener and route leads. Omits the ids, which depend on earlier changes. */
+    private static Map<Object, Object> forwarding(Image image) {
+        Map<Object, Object> forwarding = new HashMap<>();
+        image.services().forEach((listener, service) -> {
+            forwarding.put(listener, List.of(service.options(), tables(image, service.group())));
+            image.routes().forEach((match, route) -> {
+                if (match.proxy() == service.proxy()) {
+                    forwarding.put(
+                            List.of(listener, withoutProxy(match)),
+                            List.of(route.persistent(), tables(image, route.group())));
+                }
+            });
+        });
+        return forwarding;
+    }
+
+    private static Object withoutProxy(Image.Match match) {
+        return switch (match) {
+            case Image.RouteKey key -> key.source();
+            case Image.SniKey key -> key.name();
+        };
+    }
+
+    /** Returns a hash of the endpoints in each of a group's tables. */
+    private static List<String> tables(Image image, int group) {
+        List<String> tables = new ArrayList<>();
+        for (IpAddress.Family family : IpAddress.Family.values()) {
+            Image.Slice slice = image.groups().get(new Image.GroupKey(group, family));
+            if (slice != null) {
+                int[] slots = image.slots().get(slice).toArray();
+                Arrays.setAll(slots, slot -> image.targets().get(slots[slot]).hashCode());
+                tables.add(family + " " + Arrays.hashCode(slots));
+            }
+        }
+        return tables;
+    }
+}
