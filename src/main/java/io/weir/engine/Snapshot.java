@@ -90,7 +90,7 @@ public record Snapshot(
                 return true;
             }
             if (routes == other.routes && sniRoutes.isEmpty() && other.sniRoutes.isEmpty()) {
-                return weights(0, 1).equals(other.weights(0, 1));
+                return weights(0, 1).equals(other.weights(0, 1)); // only the default groups can differ
             }
             // A change usually replaces few of a proxy's groups, so skip the identical groups at both ends.
             int start = 0;
@@ -116,6 +116,7 @@ public record Snapshot(
                     : sniRoutes.get(index - 1 - routes.size()).targets();
         }
 
+        /** Returns the weights of all targets in a range of {@link #groups}. The end is exclusive. */
         private List<Integer> weights(int startGroup, int endGroup) {
             List<Integer> weights = new ArrayList<>();
             for (int i = startGroup; i < endGroup; i++) {

@@ -36,22 +36,28 @@ final class Apportionment {
         // The largest remainders get the leftover units, one each. There are never more leftover units than nonzero
         // remainders. A zero weight has the remainder 0, so it never gets a unit.
         if (left > 0) {
-            long[] sorted = remainders.clone();
-            Arrays.sort(sorted);
-            long least = sorted[sorted.length - left];
-            for (int i = 0; i < shares.length; i++) {
-                if (remainders[i] > least) {
-                    shares[i]++;
-                    left--;
-                }
-            }
-            for (int i = 0; left > 0; i++) {
-                if (remainders[i] == least) {
-                    shares[i]++;
-                    left--;
-                }
-            }
+            addLeftover(shares, remainders, left);
         }
         return shares;
+    }
+
+    /** Adds 1 to each of the {@code units} shares with the largest remainders. On a tie the earlier share wins. */
+    private static void addLeftover(int[] shares, long[] remainders, int units) {
+        long[] sorted = remainders.clone();
+        Arrays.sort(sorted);
+        long threshold = sorted[sorted.length - units];
+        int left = units;
+        for (int i = 0; i < shares.length; i++) {
+            if (remainders[i] > threshold) {
+                shares[i]++;
+                left--;
+            }
+        }
+        for (int i = 0; left > 0; i++) {
+            if (remainders[i] == threshold) {
+                shares[i]++;
+                left--;
+            }
+        }
     }
 }

@@ -88,7 +88,11 @@ public final class Maglev {
         /** A bitmap of the filled slots. It fits in the L1 cache, which speeds up the search for free slots. */
         private final long[] taken;
 
-        /** The free slots, once only this many are left. Below that number, {@link #lastFree} is the faster search. */
+        /**
+         * The last free slots. Probing takes about {@code size / left} steps, and {@link #nearestFree} takes
+         * {@code left} slower steps. So the array's length, at which the search switches, grows with the square root of
+         * the size. The length affects only the speed, not the table.
+         */
         private final int[] last;
 
         Filling(int size, String[] names, int[] order) {
@@ -118,7 +122,7 @@ public final class Maglev {
                     int due = carried[place] + quotas[place];
                     while (due >= rounds) {
                         due -= rounds;
-                        slots[left > last.length ? free(place) : lastFree(place, left)] = order[place];
+                        slots[left > last.length ? free(place) : nearestFree(place, left)] = order[place];
                         left--;
                     }
                     carried[place] = due;
@@ -145,14 +149,12 @@ public final class Maglev {
 
         /**
          * Returns the same slot as {@link #free}, which would have to walk through most of a nearly full table. The
-         * size is prime, so the number of steps to each of the {@code left} free slots can be computed instead.
+         * size is prime, so the number of steps to each of the {@code left} free slots can be computed instead:
+         * {@code next + steps * skip = slot}, so {@code steps = (slot - next) / skip}, modulo the size.
          */
-        private int lastFree(int place, int left) {
+        private int nearestFree(int place, int left) {
             if (left == last.length) {
-                BitSet filled = BitSet.valueOf(taken);
-                for (int i = 0; i < left; i++) {
-                    last[i] = filled.nextClearBit(i == 0 ? 0 : last[i - 1] + 1);
-                }
+                listFreeSlots();
             }
             long inverse = inverse(skip[place], size);
             int nearest = 0;
@@ -170,7 +172,19 @@ public final class Maglev {
             return slot;
         }
 
-        /** Returns the multiplicative inverse of a number modulo a prime. */
+        private void listFreeSlots() {
+            BitSet filled = BitSet.valueOf(taken);
+            int slot = -1;
+            for (int i = 0; i < last.length; i++) {
+                slot = filled.nextClearBit(slot + 1);
+                last[i] = slot;
+            }
+        }
+
+        /**
+         * Returns the multiplicative inverse of a number n modulo a prime p. From {@code p = (p / n) * n + p % n}
+         * follows {@code inverse(n) = -(p / n) * inverse(p % n)}, modulo p.
+         */
         private static long inverse(int number, int prime) {
             return number == 1 ? 1 : (prime - prime / number) * inverse(prime % number, prime) % prime;
         }

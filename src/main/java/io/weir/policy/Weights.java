@@ -139,10 +139,11 @@ public final class Weights {
         boolean isFinal = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
         double[] exact = new double[candidates.size()];
+        // This compensated sum rounds differently from "+". Nodes of all versions must compute the same weights.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            exact[i] = anySound ? share(candidate) : isOut(candidate, isFinal) ? 0 : candidate.configured();
+            exact[i] = anySound ? share(candidate) : lastResortShare(candidate, isFinal);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.configured());
             }
@@ -187,6 +188,11 @@ public final class Weights {
                         * candidate.halfOpenShare().orElse(1)
                         * candidate.connectionsFactor()
                 : 0;
+    }
+
+    /** Returns a target's share when no target of the group is sound. */
+    private static double lastResortShare(Candidate candidate, boolean isFinal) {
+        return isOut(candidate, isFinal) ? 0 : candidate.configured();
     }
 
     /** Whether the target must get no connections even if no healthy target is left. */

@@ -31,7 +31,12 @@ final class MemberLists implements AutoCloseable {
         this.members = members;
     }
 
-    /** Writes the list of targets for a Maglev table. Call this before a group starts using the table. */
+    /**
+     * Writes the list of targets for a Maglev table. Call this before a group starts using the table.
+     *
+     * @param slots the target index in each slot of the table
+     * @param staying the indices of the draining targets
+     */
     void put(Image.Slice slice, int[] slots, List<Integer> staying) {
         if (slice.size() < LEAST) {
             return;
@@ -39,17 +44,25 @@ final class MemberLists implements AutoCloseable {
         int[] accepting = countSlots(slots);
         short[] weights = takeWeights(accepting);
         int listed = accepting.length + staying.size();
-        boolean fits = listed <= capacity(slice);
-        short[] list = new short[fits ? 2 + listed : 2];
-        list[0] = (short) (fits ? accepting.length : UNLISTED);
-        list[1] = (short) (fits ? staying.size() : 0);
-        for (int i = 0; fits && i < listed; i++) {
-            list[2 + i] = (short) (i < accepting.length ? accepting[i] : staying.get(i - accepting.length));
-        }
+        short[] list = listed <= capacity(slice) ? list(accepting, staying) : new short[] {(short) UNLISTED, 0};
         members.writeShorts(first(slice), list);
         if (listed + accepting.length <= capacity(slice)) {
             members.writeShorts(first(slice) + list.length, weights);
         }
+    }
+
+    private static short[] list(int[] accepting, List<Integer> staying) {
+        short[] list = new short[2 + accepting.length + staying.size()];
+        int end = 0;
+        list[end++] = (short) accepting.length;
+        list[end++] = (short) staying.size();
+        for (int target : accepting) {
+            list[end++] = (short) target;
+        }
+        for (int target : staying) {
+            list[end++] = (short) target;
+        }
+        return list;
     }
 
     /** Fills {@link #counts}, and returns the targets that have a slot, in ascending order. */

@@ -71,30 +71,33 @@ final class ConfiguredTargets {
     }
 
     private static Set<Endpoint> gone(Proxy before, Optional<Proxy> after, Observed observed) {
-        List<Group> earlier = groups(before, after);
-        List<Group> later = after.isPresent() ? groups(after.get(), Optional.of(before)) : List.of();
-        int[] positions = Alignment.of(later, earlier);
-        Set<Endpoint> gone = new HashSet<>();
-        for (int i = 0; i < positions.length; i++) {
-            if (positions[i] < 0 && !(i < later.size() && hasSameDestinations(earlier.get(i), later.get(i)))) {
-                for (Target target : earlier.get(i).targets()) {
-                    gone.addAll(TargetEndpoints.endpoints(target, observed));
-                }
-            }
+        if (after.isEmpty()) {
+            return candidates(groups(before), List.of(), observed);
         }
-        if (!gone.isEmpty() && after.isPresent()) {
-            removeTargets(after.get(), gone, observed);
+        Proxy now = after.get();
+        boolean hasSameRoutes = before.sourceRoutes() == now.sourceRoutes() && before.sniRoutes() == now.sniRoutes();
+        Set<Endpoint> gone = hasSameRoutes
+                ? candidates(List.of(before.defaultGroup()), List.of(now.defaultGroup()), observed)
+                : candidates(groups(before), groups(now), observed);
+        if (!gone.isEmpty()) {
+            removeTargets(now, gone, observed);
         }
         return gone;
     }
 
-    /** Returns a proxy's groups. Omits those of its routes if the other version of the proxy has the same lists. */
-    private static List<Group> groups(Proxy proxy, Optional<Proxy> other) {
-        return other.isPresent()
-                        && other.get().sourceRoutes() == proxy.sourceRoutes()
-                        && other.get().sniRoutes() == proxy.sniRoutes()
-                ? List.of(proxy.defaultGroup())
-                : groups(proxy);
+    /** Returns the endpoints that may be gone: those of the earlier groups that were removed or got other targets. */
+    private static Set<Endpoint> candidates(List<Group> earlier, List<Group> later, Observed observed) {
+        int[] positions = Alignment.of(later, earlier);
+        Set<Endpoint> candidates = new HashSet<>();
+        for (int i = 0; i < positions.length; i++) {
+            boolean isKept = positions[i] >= 0 || i < later.size() && hasSameDestinations(earlier.get(i), later.get(i));
+            if (!isKept) {
+                for (Target target : earlier.get(i).targets()) {
+                    candidates.addAll(TargetEndpoints.endpoints(target, observed));
+                }
+            }
+        }
+        return candidates;
     }
 
     private static boolean hasSameDestinations(Group one, Group other) {
@@ -115,6 +118,7 @@ final class ConfiguredTargets {
         return groups;
     }
 
+    /** Removes the endpoints of the proxy's targets from {@code endpoints}. */
     private static void removeTargets(Proxy proxy, Set<Endpoint> endpoints, Observed observed) {
         removeTargets(proxy.defaultGroup(), endpoints, observed);
         for (int i = 0; i < proxy.sourceRoutes().size() && !endpoints.isEmpty(); i++) {

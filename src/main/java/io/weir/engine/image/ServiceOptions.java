@@ -158,7 +158,9 @@ public record ServiceOptions(
         return switch (flag) {
             case ROUTES -> !proxy.sourceRoutes().isEmpty();
             case PERSISTENT ->
-                proxy.sessionPersistence() || applies(Flag.STORED, proxy, protocol, settings) && proxy.algorithm(settings).hashes();
+                proxy.sessionPersistence()
+                        || applies(Flag.STORED, proxy, protocol, settings)
+                                && proxy.algorithm(settings).hashes();
             case LOCAL -> proxy.listen().isLocal();
             case LOCAL_CLIENTS -> proxy.listen().isLocal() && proxy.option(ProxyOption.LOCAL_CLIENTS);
             case ROUND_ROBIN -> proxy.algorithm(settings) == Algorithm.ROUND_ROBIN;

@@ -106,6 +106,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         };
     }
 
+    /** Iterates over all pieces. Returns copies of the entries, so that callers cannot change the map. */
     private final class Entries implements Iterator<Entry<K, V>> {
 
         private final Iterator<Map<K, V>> remaining = pieces.iterator();
@@ -150,7 +151,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         public V put(K key, V value) {
             int piece = piece(key);
             V old = pieces.get(piece).get(key);
-            if (old == null || !value.equals(old)) {
+            if (!value.equals(old)) {
                 owned(piece).put(key, value);
                 size += old == null ? 1 : 0;
             }

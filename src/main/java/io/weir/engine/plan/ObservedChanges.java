@@ -100,9 +100,17 @@ public record ObservedChanges(
                 || sources && proxy.translatesSource()
                 || concernsListener(proxy)
                 || concerns(proxy.defaultGroup())
-                || !(links.isEmpty() && hosts.isEmpty())
-                        && (proxy.sourceRoutes().stream().anyMatch(this::concerns)
-                                || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group())));
+                || concernsRoutes(proxy);
+    }
+
+    private boolean hasLinksOrHosts() {
+        return !links.isEmpty() || !hosts.isEmpty();
+    }
+
+    private boolean concernsRoutes(Proxy proxy) {
+        return hasLinksOrHosts()
+                && (proxy.sourceRoutes().stream().anyMatch(this::concerns)
+                        || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group())));
     }
 
     /** Whether an interface change affects the proxy's listener. Only listeners without a fixed VIP are affected. */
@@ -123,9 +131,13 @@ public record ObservedChanges(
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
     }
 
+    /** Whether the targets or weights of any of the routes may have changed. Ignores the routes' client prefixes. */
     boolean touches(String proxy, List<SourceRoute> routes) {
-        for (int i = 0; !isNone() && i < routes.size(); i++) {
-            if (touches(proxy, routes.get(i).group())) {
+        if (isNone()) {
+            return false;
+        }
+        for (SourceRoute route : routes) {
+            if (touches(proxy, route.group())) {
                 return true;
             }
         }
@@ -144,7 +156,7 @@ public record ObservedChanges(
     }
 
     private boolean concerns(Group group) {
-        return !(links.isEmpty() && hosts.isEmpty())
+        return hasLinksOrHosts()
                 && group.targets().stream().anyMatch(target -> switch (target.destination()) {
                     case Destination.Fixed fixed -> isScoped(fixed.endpoint());
                     case Destination.Named named -> hosts.contains(named.host());

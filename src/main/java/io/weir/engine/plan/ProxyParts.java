@@ -170,7 +170,6 @@ final class ProxyParts {
         /** Returns the previous list itself if no route has changed, so that later comparisons can skip it. */
         private List<RoutePart.OfSource> routes(boolean hasHosts) {
             List<RoutePart.OfSource> all = before.map(ProxyPart::routes).orElse(List.of());
-
             boolean sameKeys = !hasHosts
                     && before.filter(last -> last.number() == number
                                     && last.listeners().isEmpty() == listeners.isEmpty()
@@ -188,9 +187,9 @@ final class ProxyParts {
                     made.add(route(proxy.sourceRoutes().get(i), Optional.empty(), sameKeys));
                 } else {
                     RoutePart.OfSource last = all.get(positions[i]);
-                    boolean holds =
-                            mayReuse && !difference.touches(proxy.name(), last.route().group());
-                    made.add(holds ? last : route(last.route(), Optional.of(last), sameKeys));
+                    Group group = last.route().group();
+                    boolean isUnchanged = mayReuse && !difference.touches(proxy.name(), group);
+                    made.add(isUnchanged ? last : route(last.route(), Optional.of(last), sameKeys));
                 }
             }
             Alignment.missing(all, positions).forEach(ProxyParts.this::removed);
@@ -299,8 +298,8 @@ final class ProxyParts {
             try {
                 int[] indices = claim(plan);
                 GroupKind kind = served ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
-                GroupPart part =
-                        new GroupPart(group, persistent, withoutZeros(indices), kind, SnapshotBuilder.targets(plan, indices));
+                GroupPart part = new GroupPart(
+                        group, persistent, withoutZeros(indices), kind, SnapshotBuilder.targets(plan, indices));
                 groups.added().add(part);
                 return part;
             } catch (RefusedException noRoom) {

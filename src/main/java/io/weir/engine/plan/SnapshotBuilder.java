@@ -41,13 +41,13 @@ public final class SnapshotBuilder {
             List<RoutePart.OfSource> routes,
             List<RoutePart.OfName> sniRoutes,
             Optional<ProxyPart> before) {
+        // Keep the list of unchanged routes, so that comparisons of snapshots can skip it by identity.
+        boolean hasSameRoutes = before.isPresent() && before.get().routes() == routes;
         return new ProxyStatus(
                 proxy,
                 number,
                 defaultGroup.status(),
-                before.isPresent() && before.get().routes() == routes
-                        ? before.get().status().routes()
-                        : MappedList.of(routes, RoutePart.OfSource::status),
+                hasSameRoutes ? before.get().status().routes() : MappedList.of(routes, RoutePart.OfSource::status),
                 MappedList.of(sniRoutes, RoutePart.OfName::status));
     }
 

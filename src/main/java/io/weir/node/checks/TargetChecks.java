@@ -128,7 +128,10 @@ final class TargetChecks implements AutoCloseable {
         return proxy.names().findAny().isEmpty() && (old == proxy || isReweighted(old, proxy));
     }
 
-    /** Whether two proxies have the same settings and the same targets in the same order, apart from the weights. */
+    /**
+     * Whether two proxies have the same settings, and the same targets and target checks in the same order. These are
+     * all the inputs of a {@link Probe}. Weights, target options and the routes' prefixes and names may differ.
+     */
     static boolean isReweighted(Proxy before, Proxy after) {
         List<Target> earlier = before.targets().toList();
         List<Target> later = after.targets().toList();
