@@ -8,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Collects opened and closed flows for one frame. Listeners and targets are written once, and each flow refers to them
@@ -51,10 +50,6 @@ final class ChangesWriter {
     private final Consumer<Listener> writeListener = this::write;
     private final Consumer<Endpoint> writeTarget = this::write;
 
-    /** The listener of the flow that was added last; null if the frame is empty. */
-    private @Nullable Listener lastListener;
-
-    private int lastListenerIndex;
     private int flows;
     private byte version = FlowFrameWriter.VERSION;
 
@@ -64,11 +59,10 @@ final class ChangesWriter {
         // Hand-written because it runs for every flow, and a record's generated equals() is slow without the C2 JIT.
         @Override
         public boolean equals(Object other) {
-            return other instanceof Listener that && is(that.protocol, that.vip, that.proxy);
-        }
-
-        boolean is(Protocol otherProtocol, Flow.Peer otherVip, String otherProxy) {
-            return protocol == otherProtocol && vip.equals(otherVip) && proxy.equals(otherProxy);
+            return other instanceof Listener that
+                    && protocol == that.protocol
+                    && vip.equals(that.vip)
+                    && proxy.equals(that.proxy);
         }
 
         @Override
@@ -91,7 +85,7 @@ final class ChangesWriter {
         if (bytes() > LIMIT - 512 || flows == MAX_FLOWS) {
             return false;
         }
-        int listener = listenerIndex(flow);
+        int listener = indexOf(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), writeListener);
         int target = indexOf(targets, flow.target(), writeTarget);
         flowBytes
                 .put((byte) ((open ? 0 : CLOSED)
@@ -137,24 +131,12 @@ final class ChangesWriter {
 
     void clear() {
         listeners.clear();
-        lastListener = null;
         targets.clear();
         listenerBytes.clear();
         targetBytes.clear();
         flowBytes.clear();
         flows = 0;
         version = FlowFrameWriter.VERSION;
-    }
-
-    /** Nodes have few busy listeners, so the previous flow usually has the same listener. */
-    private int listenerIndex(FlowRecord flow) {
-        Listener last = lastListener;
-        if (last == null || !last.is(flow.protocol(), flow.vip(), flow.proxy())) {
-            last = new Listener(flow.protocol(), flow.vip(), flow.proxy());
-            lastListener = last;
-            lastListenerIndex = indexOf(listeners, last, writeListener);
-        }
-        return lastListenerIndex;
     }
 
     private static <K> int indexOf(Map<K, Integer> known, K key, Consumer<K> write) {

@@ -75,7 +75,9 @@ final class FlowFingerprintSet {
 
     /** Adds a flow, replacing any flow with the same protocol, client and VIP. */
     void put(long fingerprint) {
-        long before = slots.put(fingerprint | generation) & ~GENERATION;
+        int slot = slot(fingerprint);
+        long before = slots.get(slot) & ~GENERATION;
+        slots.set(slot, fingerprint | generation);
         if (before == 0) {
             size++;
             counts[FlowFingerprint.bucket(fingerprint)]++;
@@ -190,13 +192,10 @@ final class FlowFingerprintSet {
     private void resize(int length) {
         Slots old = slots;
         slots = new Slots(length);
-        long[] entries = new long[SMALLEST];
-        for (int first = 0; first < old.length; first += entries.length) {
-            old.memory.get(first, entries);
-            for (long entry : entries) {
-                if (entry != 0) {
-                    slots.put(entry);
-                }
+        for (int slot = 0; slot < old.length; slot++) {
+            long entry = old.get(slot);
+            if (entry != 0) {
+                slots.set(slot(entry), entry);
             }
         }
         old.free();
@@ -226,17 +225,6 @@ final class FlowFingerprintSet {
 
         void set(int slot, long entry) {
             memory.put(slot, entry);
-        }
-
-        /** Stores an entry in its flow's slot or in a free slot, and returns what the slot held before. */
-        long put(long entry) {
-            for (int slot = FlowFingerprint.spread(entry) & length - 1; ; slot = slot + 1 & length - 1) {
-                long before = memory.get(slot);
-                if (before == 0 || FlowFingerprint.same(before, entry)) {
-                    memory.put(slot, entry);
-                    return before;
-                }
-            }
         }
 
         void free() {

@@ -20,6 +20,6 @@ public enum FlowKind {
     public static final FlowKind NEWEST = CROSS_FAMILY;
 
     boolean covers(FlowKind other) {
-        return ordinal() >= other.ordinal();
+        return compareTo(other) >= 0;
     }
 }

@@ -22,7 +22,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED;
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
-    private static final VarHandle SHORTS = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.nativeOrder());
+    private static final VarHandle SHORTS =
+            MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.nativeOrder());
     private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.nativeOrder());
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
     private static final boolean LITTLE_ENDIAN = ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;
@@ -61,17 +62,11 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * @param struct the offset of the struct in the array
      */
     public long get(byte[] bytes, int struct, int index) {
-        int at = struct + (index == 0 ? offset : place(index));
-        if (width == Integer.BYTES) {
-            int value = (int) INTS.get(bytes, at);
-            return (bigEndian && LITTLE_ENDIAN ? Integer.reverseBytes(value) : value) & 0xffffffffL;
-        }
-        if (width == Short.BYTES) {
-            char value = (char) SHORTS.get(bytes, at);
-            return bigEndian && LITTLE_ENDIAN ? Character.reverseBytes(value) : value;
-        }
+        int at = struct + place(index);
         return switch (width) {
             case 1 -> bytes[at] & 0xffL;
+            case 2 -> ordered((short) SHORTS.get(bytes, at) & 0xffffL);
+            case 4 -> ordered((int) INTS.get(bytes, at) & 0xffffffffL);
             case 8 -> ordered((long) LONGS.get(bytes, at));
             default -> throw new IllegalStateException(name + " is not a number");
         };
@@ -83,12 +78,11 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(byte[] struct, int index, long value) {
-        int at = index == 0 ? offset : place(index);
-        boolean swaps = bigEndian && LITTLE_ENDIAN;
+        int at = place(index);
         switch (width) {
             case 1 -> struct[at] = (byte) value;
-            case 2 -> SHORTS.set(struct, at, swaps ? Character.reverseBytes((char) value) : (char) value);
-            case 4 -> INTS.set(struct, at, swaps ? Integer.reverseBytes((int) value) : (int) value);
+            case 2 -> SHORTS.set(struct, at, (short) ordered(value));
+            case 4 -> INTS.set(struct, at, (int) ordered(value));
             case 8 -> LONGS.set(struct, at, ordered(value));
             default -> throw new IllegalStateException(name + " is not a number");
         }

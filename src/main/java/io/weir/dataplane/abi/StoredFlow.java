@@ -52,8 +52,7 @@ public final class StoredFlow {
     /** Moves to the next record of the bucket. Returns false if there is none. */
     public boolean next() {
         int state = FlowAbi.Flow.STATE.offset();
-        int width = WAYS.width();
-        for (int at = start + width; at < bucket.length; at += width) {
+        for (int at = start + WAYS.width(); at < bucket.length; at += WAYS.width()) {
             if (bucket[at + state] != 0) { // state 0 is a free slot, or the second half of an IPv6 record
                 start = at;
                 return true;
@@ -117,7 +116,7 @@ public final class StoredFlow {
 
     private IpAddress address(IpAddress.Family family, Field word, Field whole) {
         if (family == IpAddress.Family.V4) {
-            return new IpAddress(IpAddress.Family.V4, 0, word.get(bucket, start, 0));
+            return new IpAddress(IpAddress.Family.V4, 0, get(word));
         }
         int line = start | WAYS.width(); // an IPv6 record fills two slots; the second has the full addresses
         return new IpAddress(
@@ -157,8 +156,7 @@ public final class StoredFlow {
     }
 
     public Optional<Flow.Splice> splice() {
-        int scales = getByte(FlowAbi.Flow.SCALES);
-        return scales == 0 ? Optional.empty() : splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), scales);
+        return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
     }
 
     /**
@@ -199,7 +197,7 @@ public final class StoredFlow {
     }
 
     public int getInt(Field field) {
-        return (int) field.get(bucket, start, 0);
+        return (int) get(field);
     }
 
     /** Reads a field of one byte. Unlike {@link #get}, this method is short enough for the C1 compiler to inline. */

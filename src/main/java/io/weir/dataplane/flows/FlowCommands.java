@@ -93,28 +93,27 @@ public final class FlowCommands implements AutoCloseable {
 
     /** Returns the BPF clock, in jiffies. */
     public long now() {
-        run(new byte[0], 0);
+        run(new byte[0]);
         return FlowCommandAbi.ShadowState.JIFFIES.get(state.get(0));
     }
 
-    /** Runs the first commands in the array, and overwrites each command with the data path's response. */
-    private synchronized void run(byte[] given, int count) {
-        int length = count * commands.stride();
+    /** Runs the commands in the array, and overwrites each command with the data path's response. */
+    private synchronized void run(byte[] given) {
+        int count = given.length / commands.stride();
         MemorySegment memory = commands.values(count);
-        MemorySegment.copy(given, 0, memory, ValueLayout.JAVA_BYTE, 0, length);
+        MemorySegment.copy(given, 0, memory, ValueLayout.JAVA_BYTE, 0, given.length);
         if (count < commands.entries()) {
             FlowCommandAbi.FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
         }
         program.run();
-        MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, given, 0, length);
+        MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, given, 0, given.length);
     }
 
     /** Collects commands, and sends them whenever the command map is full. */
     public final class Batch<T> {
         private final BiConsumer<T, byte[]> fill;
         private final BiConsumer<T, byte[]> answers;
-        private final ArrayList<T> subjects = new ArrayList<>();
-        private byte[] all = {};
+        private final List<T> subjects = new ArrayList<>();
 
         private Batch(BiConsumer<T, byte[]> fill, BiConsumer<T, byte[]> answers) {
             this.fill = fill;
@@ -133,21 +132,17 @@ public final class FlowCommands implements AutoCloseable {
                 return;
             }
             int stride = commands.stride();
-            int count = subjects.size();
-            if (all.length < count * stride) {
-                all = new byte[count * stride];
-            }
-            byte[] zeros = new byte[stride];
-            byte[] command = new byte[stride];
-            for (int i = 0; i < count; i++) {
-                System.arraycopy(zeros, 0, command, 0, stride);
+            byte[] all = new byte[subjects.size() * stride];
+            for (int i = 0; i < subjects.size(); i++) {
+                byte[] command = new byte[stride];
                 fill.accept(subjects.get(i), command);
                 System.arraycopy(command, 0, all, i * stride, stride);
             }
-            FlowCommands.this.run(all, count);
-            for (int i = 0; i < count; i++) {
-                System.arraycopy(all, i * stride, command, 0, stride);
-                answers.accept(subjects.get(i), command);
+            FlowCommands.this.run(all);
+            byte[] answer = new byte[stride];
+            for (int i = 0; i < subjects.size(); i++) {
+                System.arraycopy(all, i * stride, answer, 0, stride);
+                answers.accept(subjects.get(i), answer);
             }
             subjects.clear();
         }

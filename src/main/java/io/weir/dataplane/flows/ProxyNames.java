@@ -13,9 +13,6 @@ public final class ProxyNames {
     private final Supplier<Map<Integer, String>> current;
     private Map<Integer, String> names = Map.of();
     private Map<String, Integer> numbers = Map.of();
-    // The result of the last lookup by name. Consecutive flows usually belong to the same proxy.
-    private String lastName = "";
-    private int lastNumber = UNKNOWN;
 
     /** @param current supplies a map from proxy number to name; it must return a new immutable map after each change */
     public ProxyNames(Supplier<Map<Integer, String>> current) {
@@ -24,11 +21,7 @@ public final class ProxyNames {
 
     int number(String name) {
         refresh();
-        if (!name.equals(lastName)) {
-            lastName = name;
-            lastNumber = numbers.getOrDefault(name, UNKNOWN);
-        }
-        return lastNumber;
+        return numbers.getOrDefault(name, UNKNOWN);
     }
 
     /** Returns the name of the proxy with this number, or "" if the proxy was removed. */
@@ -44,7 +37,6 @@ public final class ProxyNames {
             latest.forEach((number, name) -> inverse.put(name, number));
             names = latest;
             numbers = inverse;
-            lastNumber = inverse.getOrDefault(lastName, UNKNOWN);
         }
     }
 }

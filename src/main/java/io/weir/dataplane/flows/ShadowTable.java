@@ -131,9 +131,10 @@ public final class ShadowTable implements Shadows {
         return new Result(stored[0], kept, refused, unknown);
     }
 
+    /** Avoids a stream, which is slow without the C2 compiler. Without source NAT, this checks every flow. */
     private static boolean hasSourceNat(List<FlowRecord> flows) {
-        for (int i = 0; i < flows.size(); i++) {
-            if (flows.get(i).source().isPresent()) {
+        for (FlowRecord flow : flows) {
+            if (flow.source().isPresent()) {
                 return true;
             }
         }
