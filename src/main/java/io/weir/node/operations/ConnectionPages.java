@@ -21,9 +21,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Returns the connections in sorted pages, although the flow table is unordered.
  *
- * <p>Scanning the table for every page would take quadratic time. So from the second page on, a {@link Listing} caches
- * the sorted keys of the remaining connections. Each page takes the next keys from this cache, and reads their flows
- * from the table. An unused cache expires, and the next page then needs a new scan.
+ * <p>Scanning the table for every page would take quadratic time. So if a page starts after a cursor, a {@link Listing}
+ * caches the sorted keys of the remaining connections. Each page takes the next keys from this cache, and reads their
+ * flows from the table. An unused cache expires, and the next page then needs a new scan.
  *
  * <p>Connections that start after the scan may be missing from the pages. Building a cache takes up to 250 MB outside
  * the heap.
@@ -86,8 +86,9 @@ final class ConnectionPages {
         }
     }
 
+    /** Takes the newest match. An older one may come from an earlier query, and lack the connections opened since. */
     private synchronized Optional<Listing> take(ConnectionFilter filter, Cursor after) {
-        Optional<CachedListing> found = cache.stream()
+        Optional<CachedListing> found = cache.reversed().stream()
                 .filter(cached ->
                         cached.after().equals(after) && cached.filter().equals(filter))
                 .findFirst();

@@ -177,6 +177,16 @@ class ConnectionPagesTest {
     }
 
     @Test
+    void a_listing_continues_with_its_own_scan_if_an_earlier_listing_stopped_at_the_same_cursor() {
+        track(IntStream.of(1, 2, 3, 5));
+        after(0, 2);
+        track(IntStream.of(4));
+
+        assertThat(ports(after(0, 2))).containsExactly(1, 2);
+        assertThat(ports(after(2, 3))).containsExactly(3, 4, 5);
+    }
+
+    @Test
     void requesting_each_page_twice_needs_only_two_flow_table_scans() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
