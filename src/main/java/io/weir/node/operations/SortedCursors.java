@@ -27,7 +27,8 @@ final class SortedCursors implements AutoCloseable {
 
     /**
      * The number of cursors that are sorted in one batch. A batch fits in a CPU core's cache. In stored form it exceeds
-     * 128 KiB, so that malloc returns the memory to the kernel when it is freed.
+     * 128 KiB, so that malloc returns the memory to the kernel when it is freed. It must be a power of two, and at most
+     * 2^14, so that an index in the batch fits into a long together with a prefix.
      */
     private static final int RUN = 4096;
 
@@ -55,11 +56,17 @@ final class SortedCursors implements AutoCloseable {
      */
     private Optional<Cursor> bound = Optional.empty();
 
-    /** A sorted batch of cursors. {@code head} is the smallest; {@code rest} has the others in stored form. */
+    /**
+     * A sorted batch of cursors.
+     *
+     * @param head the smallest cursor
+     * @param prefix the start of the head's sort key, which makes most comparisons cheap
+     * @param rest the other cursors, in stored form
+     */
     private record Run(Cursor head, long prefix, LongBuffer rest) implements Comparable<Run> {
         @Override
         public int compareTo(Run other) {
-            return prefix < other.prefix ? -1 : prefix > other.prefix ? 1 : head.compareTo(other.head);
+            return prefix == other.prefix ? head.compareTo(other.head) : Long.compare(prefix, other.prefix);
         }
     }
 
@@ -95,7 +102,11 @@ final class SortedCursors implements AutoCloseable {
         bound = Optional.of(keepSmallest(capacity / 2));
     }
 
-    /** Moves at least one cursor to new memory, frees the old memory, and returns the largest cursor that was kept. */
+    /**
+     * Copies the smallest cursors to new memory, frees the old memory, and returns the largest cursor that was kept.
+     *
+     * @param count the number of cursors to keep; at least 1
+     */
     private Cursor keepSmallest(int count) {
         endRun();
         Queue<Run> all = runs;
@@ -128,7 +139,10 @@ final class SortedCursors implements AutoCloseable {
         }
     }
 
-    /** Sorts a batch by prefix first, because numbers sort faster than objects. Then only ties remain to be sorted. */
+    /**
+     * Sorts a batch in two passes, because numbers sort faster than objects. The first pass sorts numbers that combine
+     * a cursor's prefix with its index in the batch. The second pass only has to reorder cursors with equal prefixes.
+     */
     private static Cursor[] sort(List<Cursor> batch) {
         long[] order = new long[batch.size()];
         for (int i = 0; i < order.length; i++) {
@@ -137,13 +151,16 @@ final class SortedCursors implements AutoCloseable {
         Arrays.sort(order);
         Cursor[] sorted = new Cursor[order.length];
         for (int i = 0; i < order.length; i++) {
-            sorted[i] = batch.get((int) order[i] & RUN - 1);
+            sorted[i] = batch.get((int) (order[i] & (RUN - 1)));
         }
         Arrays.sort(sorted);
         return sorted;
     }
 
-    /** Returns the first 49 bits of the sort key. If the prefixes of two cursors differ, they decide the order. */
+    /**
+     * Returns the first 49 bits of the sort key: the family, followed by an IPv4 address and its port, or by the first
+     * 48 bits of an IPv6 address. If the prefixes of two cursors differ, they order them as {@link Cursor} does.
+     */
     private static long prefix(Flow.Peer client) {
         IpAddress address = client.address();
         return address.family() == IpAddress.Family.V4

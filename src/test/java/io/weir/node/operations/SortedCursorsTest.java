@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.stats.Cursor;
+import io.weir.testing.Seed;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Uses enough cursors to fill several batches. Taking all of them also makes the buffer shrink. */
+class SortedCursorsTest {
+
+    private static final int COUNT = 10_000;
+
+    /** Returns a random number, or often an extreme one, so that many cursors have the same prefix. */
+    private static long bits(RandomGenerator random) {
+        long[] choices = {0, 1, -1, Long.MIN_VALUE, Long.MAX_VALUE, random.nextLong()};
+        return choices[random.nextInt(choices.length)];
+    }
+
+    private static Flow.Peer peer(RandomGenerator random) {
+        IpAddress address = random.nextBoolean()
+                ? new IpAddress(IpAddress.Family.V6, bits(random), bits(random))
+                : new IpAddress(IpAddress.Family.V4, 0, bits(random) >>> 32);
+        return new Flow.Peer(address, (int) (bits(random) >>> 48));
+    }
+
+    private static List<Cursor> cursors(RandomGenerator random) {
+        return Stream.generate(() ->
+                        new Cursor(peer(random), peer(random), random.nextBoolean() ? Protocol.TCP : Protocol.UDP))
+                .distinct()
+                .limit(COUNT)
+                .toList();
+    }
+
+    private static List<Cursor> sort(List<Cursor> cursors, int capacity) {
+        try (SortedCursors sorted = new SortedCursors(capacity)) {
+            cursors.forEach(sorted::add);
+            List<Cursor> taken = new ArrayList<>();
+            while (!sorted.isEmpty()) {
+                taken.add(sorted.take());
+            }
+            assertThat(sorted.isComplete()).isEqualTo(taken.size() == cursors.size());
+            return taken;
+        }
+    }
+
+    @Test
+    void cursors_of_both_address_families_are_taken_in_their_natural_order() {
+        Seed.times(3, random -> {
+            List<Cursor> cursors = cursors(random);
+
+            assertThat(sort(cursors, COUNT)).isEqualTo(cursors.stream().sorted().toList());
+        });
+    }
+
+    @Test
+    void a_full_buffer_keeps_the_smallest_cursors_without_gaps() {
+        Seed.times(3, random -> {
+            List<Cursor> cursors = cursors(random);
+            int capacity = random.nextInt(2, COUNT);
+
+            List<Cursor> taken = sort(cursors, capacity);
+
+            assertThat(taken)
+                    .hasSizeBetween(capacity / 2, capacity)
+                    .isEqualTo(cursors.stream().sorted().limit(taken.size()).toList());
+        });
+    }
+}
