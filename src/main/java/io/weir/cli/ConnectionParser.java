@@ -19,12 +19,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses a page of connections from JSON. It follows the same rules as {@link ViewReader}, but does not build a JSON
- * tree. With a tree, a large listing would take twice as long. It also reads compact pages; see {@link ShortConnection}.
+ * tree. With a tree, a large listing would take twice as long. It also reads compact pages; see
+ * {@link ShortConnection}.
  */
 public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ConnectionSerializer.FIELDS.toArray(SerializedString[]::new);
+
+    /** The number of values after the index in a short connection. {@link ShortConnection#FORMAT} lists them. */
     private static final int SHORT_FIELDS = 8;
+
     private static final Protocol[] PROTOCOLS = Protocol.values();
     private static final Flow.State[] STATES = Flow.State.values();
 

@@ -132,6 +132,11 @@ public final class NodeClient {
             response.whenComplete((_, _) -> prefix.complete(new byte[0]));
         }
 
+        /** Waits for the response, and returns whether its status is 404. */
+        public boolean isNotFound() {
+            return join(response).status() == 404;
+        }
+
         public JsonNode json() {
             return NodeClient.this.json(join(response));
         }

@@ -4,10 +4,8 @@ import io.weir.admin.routes.ConnectionRoutes;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.ConnectionRoutes.FailedView;
 import io.weir.admin.routes.ConnectionRoutes.FailuresView;
-import io.weir.cli.CommandFailure;
 import io.weir.cli.ConnectionParser;
 import io.weir.cli.ControlCharacters;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.cli.render.Table;
@@ -35,13 +33,21 @@ final class ConnectionRows {
 
     private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
 
-    /** The number of connections that are printed at once. The columns can get wider after each page. */
+    /** The number of connections that are printed at once. The columns can get wider between these parts. */
     private static final int PAGE_SIZE = ConnectionRoutes.LARGEST_PAGE;
 
     /** A path of the admin API that lists connections, and the size of its largest page. */
-    private record Listing(String path, int pageSize) {
-        static final Listing FULL = new Listing("connections", PAGE_SIZE);
-        static final Listing COMPACT = new Listing("connections/compact", ConnectionRoutes.LARGEST_COMPACT_PAGE);
+    private enum Listing {
+        FULL("connections", PAGE_SIZE),
+        COMPACT("connections/compact", ConnectionRoutes.LARGEST_COMPACT_PAGE);
+
+        private final String path;
+        private final int pageSize;
+
+        Listing(String path, int pageSize) {
+            this.path = path;
+            this.pageSize = pageSize;
+        }
 
         NodeClient.Pending request(
                 NodeClient node, Map<String, Optional<String>> query, Optional<String> after, long left) {
@@ -60,36 +66,24 @@ final class ConnectionRows {
      * @param query the filter, as query parameters
      */
     static void print(NodeClient node, Map<String, Optional<String>> query, int limit, ConnectionPrinter printer) {
-        if (limit > PAGE_SIZE && !printer.isJson()) {
-            try {
-                print(node, Listing.COMPACT, query, limit, printer);
-                return;
-            } catch (CommandFailure refused) {
-                // An older node lacks this path. If there is another cause, the next request fails in the same way.
-                if (printer.printed() > 0 || refused.exitCode() != ExitCode.FAILED) {
-                    throw refused;
-                }
-            }
+        Listing listing = limit > PAGE_SIZE && !printer.isJson() ? Listing.COMPACT : Listing.FULL;
+        NodeClient.Pending first = listing.request(node, query, Optional.empty(), limit);
+        if (listing == Listing.COMPACT && first.isNotFound()) {
+            // An older node lacks this path. If the 404 means an unknown proxy, the next request reports that.
+            listing = Listing.FULL;
+            first = listing.request(node, query, Optional.empty(), limit);
         }
-        print(node, Listing.FULL, query, limit, printer);
-    }
-
-    private static void print(
-            NodeClient node,
-            Listing listing,
-            Map<String, Optional<String>> query,
-            int limit,
-            ConnectionPrinter printer) {
-        Optional<NodeClient.Pending> nextPage = Optional.of(listing.request(node, query, Optional.empty(), limit));
+        Optional<NodeClient.Pending> nextPage = Optional.of(first);
         boolean wanted = true;
         while (wanted && nextPage.isPresent()) {
             NodeClient.Pending page = nextPage.get();
             // Compute how many rows are still wanted after this page. The page is not parsed yet, so assume that it is
             // full. That is true whenever there is a next page.
-            long left = limit - printer.printed() - listing.pageSize();
-            nextPage = page.peek("next")
-                    .filter(_ -> left > 0)
-                    .map(next -> listing.request(node, query, Optional.of(next), left));
+            long left = limit - printer.printed() - listing.pageSize;
+            Optional<String> next = page.peek("next");
+            nextPage = next.isPresent() && left > 0
+                    ? Optional.of(listing.request(node, query, next, left))
+                    : Optional.empty();
             wanted = print(page, printer);
         }
     }
@@ -100,6 +94,8 @@ final class ConnectionRows {
         }
         List<ConnectionView> rows = new ArrayList<>();
         page.read(body -> rows.addAll(ConnectionParser.page(body)));
+        // Print a compact page in parts, so that the column widths do not depend on the path that the node supports.
+        // An empty page still prints the heading.
         int start = 0;
         boolean isOpen;
         do {

@@ -29,6 +29,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ConnectionPrinterTest {
 
@@ -101,20 +103,9 @@ class ConnectionPrinterTest {
                     }
                 }
             });
-            byte[] unknown = rig.get("/api/v1/connections/newer").body().getBytes(StandardCharsets.UTF_8);
-            firstPageOnly.createContext("/api/v1/connections/compact", exchange -> {
-                try (exchange) {
-                    exchange.sendResponseHeaders(404, unknown.length);
-                    exchange.getResponseBody().write(unknown);
-                }
-            });
-            byte[] status = rig.get("/api/v1/status").body().getBytes(StandardCharsets.UTF_8);
-            firstPageOnly.createContext("/api/v1/status", exchange -> {
-                try (exchange) {
-                    exchange.sendResponseHeaders(200, status.length);
-                    exchange.getResponseBody().write(status);
-                }
-            });
+            String unknown = rig.get("/api/v1/connections/newer").body();
+            respond(firstPageOnly, "connections/compact", 404, unknown);
+            respond(firstPageOnly, "status", 200, rig.get("/api/v1/status").body());
             firstPageOnly.start();
             String url = "http://127.0.0.1:" + firstPageOnly.getAddress().getPort();
             StringWriter err = new StringWriter();
@@ -129,6 +120,39 @@ class ConnectionPrinterTest {
         } finally {
             firstPageOnly.stop(0);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"404, true", "429, false", "500, false", "503, false"})
+    void a_long_list_falls_back_to_full_pages_only_if_the_compact_path_is_not_found(int status, boolean fallsBack)
+            throws IOException {
+        HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+        try (Rig rig = new Rig()) {
+            rig.flows.add(3);
+            respond(node, "status", 200, rig.get("/api/v1/status").body());
+            respond(node, "connections", 200, rig.get("/api/v1/connections").body());
+            respond(node, "connections/compact", status, "{\"code\":\"refused\",\"error\":\"refused\"}");
+            node.start();
+            String url = "http://127.0.0.1:" + node.getAddress().getPort();
+
+            int exitCode = new Cli(new FakeCommandServices(), out, new PrintWriter(new StringWriter()))
+                    .run("connections", "--limit", "2000", "--url", url);
+
+            assertThat(exitCode).isEqualTo(fallsBack ? ExitCode.DONE : ExitCode.FAILED);
+            assertThat(text.toString().lines()).hasSize(fallsBack ? 1 + 3 : 0);
+        } finally {
+            node.stop(0);
+        }
+    }
+
+    private static void respond(HttpServer server, String path, int status, String body) {
+        byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+        server.createContext("/api/v1/" + path, exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(status, bytes.length);
+                exchange.getResponseBody().write(bytes);
+            }
+        });
     }
 
     /** Simulates a scan of a table with a million flows, and counts how many flows the visitor reads. */
