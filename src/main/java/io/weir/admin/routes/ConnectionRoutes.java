@@ -40,8 +40,8 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int PAGE = 100;
 
     /**
-     * A position before all connections. A listing that starts at a position keeps its scan of the flow table for the
-     * next pages, and a listing without a position does not.
+     * A cursor before all connections. The node caches its scan of the flow table only for a page that starts after a
+     * cursor. A compact listing usually has many pages, so starting it here saves one scan.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 
@@ -235,7 +235,7 @@ public record ConnectionRoutes(ManagedNode node) {
         ConnectionFilter filter = filter(request);
         Cursor after = request.query("after", Cursor::parse).orElse(START);
         int limit = request.wholeQuery("limit", 1, LARGEST_COMPACT_PAGE).orElse(LARGEST_PAGE);
-        request.admitRows(limit);
+        request.admitConnections(limit); // the other pages are small enough to need no reservation
         Page page = oneAtATime(() -> node.connections().list(filter, Optional.of(after), limit));
         return new CompactPageView(ShortConnection.compact(page), page.next().map(Cursor::toString));
     }

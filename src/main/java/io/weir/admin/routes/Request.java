@@ -61,8 +61,8 @@ public final class Request implements AutoCloseable {
     }
 
     /** Like {@link #admitRows()}, but for a response that lists this many connections. */
-    void admitRows(int connections) {
-        leases.add(admission.connections(connections));
+    void admitConnections(int count) {
+        leases.add(admission.connections(count));
     }
 
     @Override

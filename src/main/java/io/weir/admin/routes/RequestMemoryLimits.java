@@ -55,6 +55,7 @@ public final class RequestMemoryLimits {
         return take(afterChange ? changes : listings, rows * BYTES_PER_ROW, "lists of targets");
     }
 
+    /** Reserves heap for a compact page of connections, from the same budget as the lists of targets. */
     HeapShare.Lease connections(long rows) {
         return take(listings, rows * BYTES_PER_ROW, "lists");
     }

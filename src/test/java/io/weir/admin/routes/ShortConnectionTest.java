@@ -15,11 +15,13 @@ import io.weir.stats.Connections.Entry;
 import io.weir.stats.Connections.Page;
 import io.weir.stats.Events;
 import java.io.IOException;
+import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 class ShortConnectionTest {
 
@@ -60,6 +62,15 @@ class ShortConnectionTest {
         List<ConnectionView> expected = IntStream.range(0, numbers.size())
                 .mapToObj(i -> ConnectionRoutes.view(page.connections().get(i), page.source(i)))
                 .toList();
+
+        // A field that is added to the view must vary here too, or a short form could lose it unnoticed.
+        for (RecordComponent field : ConnectionView.class.getRecordComponents()) {
+            assertThat(expected.stream()
+                            .map(view -> ReflectionSupport.invokeMethod(field.getAccessor(), view))
+                            .distinct())
+                    .as("the values of " + field.getName())
+                    .hasSizeGreaterThan(1);
+        }
 
         List<Record> compact = ShortConnection.compact(page);
 

@@ -226,6 +226,8 @@ class AccessTest {
             String[] origin = {"Origin", "https://evil.example"};
             assertThat(rig.get("/api/v1/status", origin).statusCode()).isEqualTo(200);
             assertThat(rig.get("/api/v1/connections", origin).statusCode()).isEqualTo(403);
+            assertThat(rig.get("/api/v1/connections/compact", origin).statusCode())
+                    .isEqualTo(403);
             assertThat(rig.get("/api/v1/events?kinds=connections", origin).statusCode())
                     .isEqualTo(403);
             assertThat(rig.send("POST", "/api/v1/lb/update", Optional.empty(), origin)
