@@ -13,6 +13,7 @@ import io.weir.model.NodeLocation;
 import io.weir.model.PortRange;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -190,11 +191,21 @@ public record NodeAddress(
     }
 
     /** A TCP handshake timeout. Java's own exception does not distinguish it from a read timeout. */
-    static final class ConnectTimeoutException extends IOException {
+    private static final class ConnectTimeoutException extends IOException {
         private static final long serialVersionUID = 1L;
 
         ConnectTimeoutException(SocketTimeoutException cause) {
             super(cause);
+        }
+    }
+
+    /** Connects. If the handshake times out, the exception lets {@link #unreachable} report that. */
+    static HttpURLConnection connected(HttpURLConnection http) throws IOException {
+        try {
+            http.connect();
+            return http;
+        } catch (SocketTimeoutException timedOut) {
+            throw new ConnectTimeoutException(timedOut);
         }
     }
 

@@ -93,7 +93,7 @@ public final class NodeClient {
 
     private <T> T parse(String path, CliJson.Parsing<T> parsing) {
         try {
-            HttpURLConnection http = connected(request("GET", path, 0));
+            HttpURLConnection http = NodeAddress.connected(request("GET", path, 0));
             try {
                 return CliJson.read(body(http), parsing);
             } catch (JsonProcessingException notJson) {
@@ -216,7 +216,7 @@ public final class NodeClient {
 
     private boolean readEvents(String path, Predicate<JsonNode> reader) {
         try {
-            HttpURLConnection http = connected(request("POST", API + path, 0));
+            HttpURLConnection http = NodeAddress.connected(request("POST", API + path, 0));
             http.getOutputStream().close();
             BufferedReader lines = new BufferedReader(new InputStreamReader(body(http), StandardCharsets.UTF_8));
             try {
@@ -306,7 +306,7 @@ public final class NodeClient {
     private Response exchange(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
         try {
             byte[] content = body.map(CliJson::write).orElse("").getBytes(StandardCharsets.UTF_8);
-            HttpURLConnection http = connected(request(method, path, content.length));
+            HttpURLConnection http = NodeAddress.connected(request(method, path, content.length));
             if (http.getDoOutput()) {
                 try (OutputStream out = http.getOutputStream()) {
                     out.write(content);
@@ -322,15 +322,6 @@ public final class NodeClient {
             }
         } catch (IOException failed) {
             throw address.unreachable(failed);
-        }
-    }
-
-    private static HttpURLConnection connected(HttpURLConnection http) throws IOException {
-        try {
-            http.connect();
-            return http;
-        } catch (SocketTimeoutException timedOut) {
-            throw new NodeAddress.ConnectTimeoutException(timedOut);
         }
     }
 
