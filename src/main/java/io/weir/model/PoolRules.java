@@ -71,7 +71,8 @@ public final class PoolRules {
 
     private Optional<String> unknownCheckCommand(Proxy proxy) {
         Optional<String> ofProxy = unknown(proxy.healthDefaults(settings));
-        if (ofProxy.isPresent() || !proxy.hasTarget(target -> target.healthCheck().isPresent())) {
+        if (ofProxy.isPresent()
+                || !proxy.hasTarget(target -> target.healthCheck().isPresent())) {
             return ofProxy;
         }
         return proxy.targets()

@@ -249,7 +249,7 @@ public final class Rules {
     /** Whether a group has a target of this address family. A host name can resolve to either family. */
     public static boolean mayServe(Group group, Family clients) {
         return group.hasTarget(target -> !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
-                        || endpoint.address().family() == clients);
+                || endpoint.address().family() == clients);
     }
 
     /**

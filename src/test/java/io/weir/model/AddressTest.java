@@ -175,7 +175,8 @@ final class AddressTest {
 
     @Test
     void only_four_decimal_octets_without_leading_zeros_are_an_ipv4_address() {
-        List<String> parts = List.of("", "0", "00", "01", "7", "10", "100", "255", "256", "1000", "+1", "1a", " 1", "1.1");
+        List<String> parts =
+                List.of("", "0", "00", "01", "7", "10", "100", "255", "256", "1000", "+1", "1a", " 1", "1.1");
         String octet = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
         for (String first : parts) {
             for (String last : parts) {

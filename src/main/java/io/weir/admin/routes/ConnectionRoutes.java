@@ -103,7 +103,8 @@ public record ConnectionRoutes(ManagedNode node) {
 
     /** @param connections each element is a {@link ConnectionView} or a {@link ShortConnection} */
     @JsonPropertyOrder("next")
-    record CompactPageView(@ConfigShape("CompactConnections") List<Record> connections, Optional<String> next) {}
+    record CompactPageView(
+            @ConfigShape("CompactConnections") List<Record> connections, Optional<String> next) {}
 
     /**
      * @param proxy the proxy's name; null if the proxy was removed
@@ -169,7 +170,8 @@ public record ConnectionRoutes(ManagedNode node) {
                         .query("limit", "1 to " + LARGEST_PAGE + "; default " + PAGE, int.class)
                         .query("after", "the value of next from the previous page")
                         .returns(PageView.class, this::page),
-                filtered(Route.get("connections/compact", "List many connections in a compact form, one page at a time"))
+                filtered(Route.get(
+                                "connections/compact", "List many connections in a compact form, one page at a time"))
                         .query("limit", "1 to " + LARGEST_COMPACT_PAGE + "; default " + LARGEST_PAGE, int.class)
                         .query("after", "the value of next from the previous page")
                         .returns(CompactPageView.class, this::compactPage),

@@ -103,11 +103,12 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
     public static void print(
             List<TargetRow> rows, PrintWriter out, List<String> headings, Function<TargetRow, List<?>> cells) {
         PoolTables tables = new PoolTables(headings);
-        byPool(rows).forEach((title, pool) -> tables.add(title, pool, row -> {
-            List<Object> line = new ArrayList<>(cells.apply(row));
-            line.addFirst(PoolTables.label(row.health.targetId(), row.health.name(), row.foundIn()));
-            return line.toArray();
-        }));
+        byPool(rows)
+                .forEach((title, pool) -> tables.add(title, pool, row -> {
+                    List<Object> line = new ArrayList<>(cells.apply(row));
+                    line.addFirst(PoolTables.label(row.health.targetId(), row.health.name(), row.foundIn()));
+                    return line.toArray();
+                }));
         tables.print(out);
     }
 

@@ -94,7 +94,8 @@ public final class GroupKind implements Kind<Group> {
     private Optional<Group> build(List<Value> values) {
         List<Draft> drafts = new ArrayList<>();
         for (Value value : values) {
-            Optional<Section> section = TargetKeys.expanded(value).flatMap(map -> Section.open(map, TargetKeys.ALLOWED));
+            Optional<Section> section =
+                    TargetKeys.expanded(value).flatMap(map -> Section.open(map, TargetKeys.ALLOWED));
             if (section.isPresent()) {
                 drafts.add(TargetKeys.read(Keys.of(section.get(), Optional.empty()), healthCheck, port, mayOmitPort));
             }

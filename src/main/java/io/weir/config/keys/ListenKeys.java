@@ -79,7 +79,10 @@ public final class ListenKeys {
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);
         Optional<List<Protocol>> protocols = keys.key("protocols", "transport protocols to accept")
-                .maybe(PROTOCOLS, "`[:tcp :udp]`", listen -> Optional.of(List.copyOf(EnumSet.copyOf(listen.protocols()))));
+                .maybe(
+                        PROTOCOLS,
+                        "`[:tcp :udp]`",
+                        listen -> Optional.of(List.copyOf(EnumSet.copyOf(listen.protocols()))));
         if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {

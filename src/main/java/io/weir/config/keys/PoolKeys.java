@@ -52,12 +52,7 @@ public final class PoolKeys {
     private PoolKeys() {}
 
     static void read(OptionKeys keys) {
-        keys.maybe(
-                "algorithm",
-                "load-balancing algorithm",
-                ALGORITHM,
-                "from SETTINGS",
-                ProxyOption.ALGORITHM);
+        keys.maybe("algorithm", "load-balancing algorithm", ALGORITHM, "from SETTINGS", ProxyOption.ALGORITHM);
         keys.maybe(
                 "connection-timeout-sec",
                 "TCP idle timeout",

@@ -216,8 +216,8 @@ public final class ProxyKeys {
         }
         proxy.listen()
                 .family()
-                .filter(family -> !proxy.crossesFamilies()
-                        && sources.stream().noneMatch(source -> source.family() == family))
+                .filter(family ->
+                        !proxy.crossesFamilies() && sources.stream().noneMatch(source -> source.family() == family))
                 .ifPresent(_ -> keys.refuse(
                         "source-addresses",
                         "none of them has the family of the VIP "

@@ -74,7 +74,8 @@ public final class TargetKeys {
      */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
-                    keys -> read(keys, HealthCheckKeys.STRUCTURE, CommonKinds.PORT, false).member())
+                    keys -> read(keys, HealthCheckKeys.STRUCTURE, CommonKinds.PORT, false)
+                            .member())
             .first("ip", "host", "srv", "file")
             .named(
                     "Target",
@@ -250,10 +251,7 @@ public final class TargetKeys {
                 .maybe(FILE, "none", target -> source(target, TargetSource.Kind.FILE));
         Optional<Duration> refresh = keys.key(
                         "dns-refresh-seconds", "time between DNS lookups; a failed lookup keeps the previous addresses")
-                .maybe(
-                        REFRESH,
-                        DNS_REFRESH_TEXT,
-                        target -> named(target).map(Destination.Named::refresh));
+                .maybe(REFRESH, DNS_REFRESH_TEXT, target -> named(target).map(Destination.Named::refresh));
         List<String> present = new ArrayList<>();
         for (String key : DESTINATION_KEYS) {
             if (keys.has(key)) {

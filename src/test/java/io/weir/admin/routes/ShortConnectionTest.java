@@ -50,8 +50,7 @@ class ShortConnectionTest {
     @Test
     void a_compact_page_is_parsed_to_the_same_connections_for_every_combination_of_fields() throws IOException {
         // The numbers descend, so that a short form without source or totals follows a full view that has them.
-        List<Integer> numbers =
-                IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
+        List<Integer> numbers = IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
         Page page = Page.of(
                 numbers.stream().map(ShortConnectionTest::entry).toList(),
                 numbers.stream()

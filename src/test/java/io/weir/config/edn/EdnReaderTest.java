@@ -47,7 +47,8 @@ final class EdnReaderTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                ":a", ":dns-refresh", ":prefix-v4", ":a/b", ":a.b", "7", "8080", "999999999999999999", "9223372036854775807",
+                ":a", ":dns-refresh", ":prefix-v4", ":a/b", ":a.b", "7", "8080", "999999999999999999",
+                        "9223372036854775807",
                 "9223372036854775808", "80N", "1.5", "1e3", "\"\"", "\"a b]\"", "\"a\\\"b\"", "\"a\tb\"", "\"π\""
             })
     void a_token_is_read_in_the_same_way_whatever_follows_it(String token) {

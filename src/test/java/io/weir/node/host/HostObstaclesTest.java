@@ -47,7 +47,8 @@ class HostObstaclesTest {
         assertThat(obstacles(":nat")).noneMatch(text -> text.contains("the replies of the target"));
 
         namespaces.in(
-                "lb", "nft 'table inet filter { chain forward { type filter hook forward priority 0; policy drop; }; }'");
+                "lb",
+                "nft 'table inet filter { chain forward { type filter hook forward priority 0; policy drop; }; }'");
 
         assertThat(obstacles(":nat"))
                 .anyMatch(text -> text.contains(
