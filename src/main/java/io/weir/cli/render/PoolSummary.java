@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Requests {@code GET pools}. An older node refuses that path, so the summary is then built from other responses. */
+/** Requests {@code GET pools}. An older node lacks that path, so the summary is then built from other responses. */
 final class PoolSummary {
 
     private PoolSummary() {}
@@ -29,7 +29,8 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure refused) {
-                if (refused.exitCode() != ExitCode.FAILED) {
+                // The exception does not carry the HTTP status, so ask again to see whether the status is 404.
+                if (refused.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw refused;
                 }
                 return ofOlderNode(node);

@@ -107,6 +107,28 @@ class StatusCommandsTest extends NodeCommandFixture {
         }
     }
 
+    @Test
+    void status_fails_if_the_node_has_the_summary_of_pools_but_cannot_send_it() throws IOException {
+        HttpServer busy = HttpServer.create(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::answerAsOlderNode);
+        busy.createContext("/api/v1/pools", exchange -> {
+            exchange.sendResponseHeaders(503, 0);
+            try (OutputStream body = exchange.getResponseBody()) {
+                body.write("{\"error\":\"no memory\",\"code\":\"unavailable\"}".getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        busy.start();
+        try {
+            services.environment.put(
+                    "WEIR_URL", "http://127.0.0.1:" + busy.getAddress().getPort());
+
+            assertThat(run("status")).isEqualTo(ExitCode.FAILED);
+            assertThat(err.toString()).contains("no memory");
+        } finally {
+            busy.stop(0);
+        }
+    }
+
     private void answerAsOlderNode(HttpExchange exchange) throws IOException {
         HttpResponse<String> response =
                 rig.get(exchange.getRequestURI().getPath().replace("/pools", "/unknown"));
