@@ -26,6 +26,7 @@ import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,6 +81,7 @@ public final class BpfObjects implements AutoCloseable {
     private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
     private final Map<String, Verification> programs = new HashMap<>();
     private final Map<String, String> refusals = new HashMap<>();
+    private final Object opening = new Object();
     private final ObjectFiles files;
     private final Sizes sizes;
     private boolean isClosed;
@@ -235,20 +237,30 @@ public final class BpfObjects implements AutoCloseable {
      * @param wanted the name of the only program to load; empty to load no program
      */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {
-        byte[] elf = files.elf(name);
         try {
-            return load(name, elf, wanted, extract);
+            return load(name, UnaryOperator.identity(), wanted, extract);
         } catch (KernelException refused) {
             if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
                 throw refused;
             }
             // Kernels before 5.18 reject BPF_F_XDP_HAS_FRAGS (multi-buffer XDP), so retry without that flag.
-            return load(name, BpfObject.withoutFragments(elf), wanted, extract);
+            return load(name, BpfObject::withoutFragments, wanted, extract);
         }
     }
 
-    private <T> T load(String name, byte[] elf, Optional<String> wanted, Function<BpfObject, T> extract) {
-        try (BpfObject object = BpfObject.open(name, elf, KernelTypes.FILE)) {
+    /**
+     * Opens one object file at a time. A file takes megabytes of heap until it has been copied for libbpf, so the
+     * parallel loads at startup would otherwise make the heap grow.
+     */
+    private BpfObject open(String name, UnaryOperator<byte[]> patch) {
+        synchronized (opening) {
+            return BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
+        }
+    }
+
+    private <T> T load(
+            String name, UnaryOperator<byte[]> patch, Optional<String> wanted, Function<BpfObject, T> extract) {
+        try (BpfObject object = open(name, patch)) {
             for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
                 ObjectMap map = object.map(declared.name());
                 BpfMap known = maps.get(declared.name());
