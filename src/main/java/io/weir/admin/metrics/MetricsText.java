@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * Writes metrics in the Prometheus and OpenMetrics text formats. The Prometheus client library is five times slower
@@ -39,6 +38,8 @@ final class MetricsText {
     private byte[] text = new byte[2 * PART_BYTES];
 
     private int length;
+
+    private record HistogramNames(byte[] bucket, byte[] count, byte[] sum) {}
 
     private MetricsText(Format format, Consumer<ByteBuffer> parts) {
         this.format = format;
@@ -76,17 +77,15 @@ final class MetricsText {
         byte[][] labels =
                 family.labels().stream().map(label -> bytes(label + "=\"")).toArray(byte[][]::new);
         byte[] plain = bytes(name);
-        byte[] bucket = bytes(name + "_bucket");
-        byte[] count = bytes(name + "_count");
-        byte[] sum = bytes(name + "_sum");
+        HistogramNames names =
+                new HistogramNames(bytes(name + "_bucket"), bytes(name + "_count"), bytes(name + "_sum"));
         for (Sample sample : family.samples()) {
-            if (sample instanceof Sample.Times(List<String> values, Supplier<Distribution> reading)) {
-                Distribution times = reading.get();
-                addBuckets(bucket, labels, values, times);
-                add(count, labels, values, times.count());
-                add(sum, labels, values, MetricFamily.seconds(times.sum()));
-            } else if (sample instanceof Sample.Value one) {
-                add(plain, labels, one.labelValues(), one.value());
+            if (sample instanceof Sample.Value one) {
+                put(plain);
+                putLabels(labels, one.labelValues());
+                endSample(labels.length > 0, one.value());
+            } else if (sample instanceof Sample.Times histogram) {
+                addHistogram(names, labels, histogram);
             }
             if (length >= PART_BYTES) {
                 parts.accept(ByteBuffer.wrap(text, 0, length));
@@ -101,35 +100,35 @@ final class MetricsText {
                 : type.name().toLowerCase(Locale.ROOT);
     }
 
-    private void addBuckets(byte[] name, byte[][] labels, List<String> values, Distribution times) {
+    private void addHistogram(HistogramNames names, byte[][] labels, Sample.Times sample) {
+        Distribution times = sample.distribution().get();
         int start = length;
-        begin(name, labels, values);
+        put(names.bucket());
+        putLabels(labels, sample.labelValues());
+        byte[] labelText = Arrays.copyOfRange(text, start + names.bucket().length, length);
         put(labels.length == 0 ? '{' : ',');
         byte[] beginning = Arrays.copyOfRange(text, start, length);
         for (Distribution.Bucket below : times.buckets()) {
             put(bounds.computeIfAbsent(below.bound(), time -> bound(MetricFamily.seconds(time))));
-            end(below.count());
+            endSample(true, below.count());
             put(beginning);
         }
         put(INFINITY);
-        end(times.count());
+        endSample(true, times.count());
+        put(names.count());
+        put(labelText);
+        endSample(labels.length > 0, times.count());
+        put(names.sum());
+        put(labelText);
+        endSample(labels.length > 0, MetricFamily.seconds(times.sum()));
     }
 
     private static byte[] bound(double seconds) {
-        return bytes("le=\"" + Collector.doubleToGoString(seconds) + "\"}");
+        return bytes("le=\"" + Collector.doubleToGoString(seconds) + "\"");
     }
 
-    private void add(byte[] name, byte[][] labels, List<String> values, double value) {
-        begin(name, labels, values);
-        if (labels.length > 0) {
-            put('}');
-        }
-        end(value);
-    }
-
-    /** Writes a sample's name and labels, without the closing brace. */
-    private void begin(byte[] name, byte[][] labels, List<String> values) {
-        put(name);
+    /** Writes a sample's labels, without the closing brace. */
+    private void putLabels(byte[][] labels, List<String> values) {
         for (int i = 0; i < labels.length; i++) {
             put(i == 0 ? '{' : ',');
             put(labels[i]);
@@ -138,7 +137,10 @@ final class MetricsText {
         }
     }
 
-    private void end(double value) {
+    private void endSample(boolean hasLabels, double value) {
+        if (hasLabels) {
+            put('}');
+        }
         put(' ');
         long whole = (long) value;
         if (whole != value || Math.abs(value) > EXACT) {
@@ -151,28 +153,37 @@ final class MetricsText {
         put('\n');
     }
 
+    /** Copies a label's value. Most values are plain ASCII, and need neither escapes nor a temporary array. */
     private void putEscaped(String value) {
-        byte[] bytes = bytes(value);
-        for (byte next : bytes) {
-            if (next == '"' || next == '\\' || next == '\n') {
+        reserve(value.length());
+        byte[] into = text;
+        int end = length;
+        for (int i = 0; i < value.length(); i++) {
+            char next = value.charAt(i);
+            if (next > '~' || next == '"' || next == '\\' || next == '\n') {
                 put(bytes(value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n")));
                 return;
             }
+            into[end++] = (byte) next;
         }
-        put(bytes);
+        length = end;
     }
 
     private void put(char ascii) {
         text[length++] = (byte) ascii;
     }
 
-    /** Appends bytes, and leaves 8 bytes spare so that callers can then append characters without a size check. */
     private void put(byte[] bytes) {
-        if (length + bytes.length + Long.BYTES > text.length) {
-            text = Arrays.copyOf(text, 2 * (text.length + bytes.length));
-        }
+        reserve(bytes.length);
         System.arraycopy(bytes, 0, text, length, bytes.length);
         length += bytes.length;
+    }
+
+    /** Makes room for this many bytes, plus 8 so that callers can then append characters without a size check. */
+    private void reserve(int bytes) {
+        if (length + bytes + Long.BYTES > text.length) {
+            text = Arrays.copyOf(text, 2 * (text.length + bytes));
+        }
     }
 
     private static byte[] bytes(String text) {

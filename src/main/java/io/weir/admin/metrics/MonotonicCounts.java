@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -74,7 +75,9 @@ final class MonotonicCounts<K, S> {
 
         long[] sum() {
             long[] sum = carried.clone();
-            last.forEach((_, row) -> add(sum, row));
+            for (Map.Entry<S, long[]> slot : last.entrySet()) {
+                add(sum, slot.getValue());
+            }
             return sum;
         }
     }
@@ -92,8 +95,9 @@ final class MonotonicCounts<K, S> {
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {
         Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
+        Function<K, Account<S>> opener = this::open;
         now.forEach((key, rows) -> {
-            Account<S> account = accounts.computeIfAbsent(key, this::open);
+            Account<S> account = accounts.computeIfAbsent(key, opener);
             account.wasConfigured |= isConfigured.test(key);
             shown.put(key, account.update(rows));
         });

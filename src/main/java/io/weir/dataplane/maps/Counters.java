@@ -105,7 +105,7 @@ public final class Counters implements DataPathCounts {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
         return counts(
                 map,
-                map.get(index),
+                map.get(index).toArray(ValueLayout.JAVA_BYTE),
                 PoolAbi.Load.ACTIVE.getInt(maps.apply(MapShape.LOADS).get(index)));
     }
 
@@ -121,7 +121,11 @@ public final class Counters implements DataPathCounts {
         BpfMap loads = maps.apply(MapShape.LOADS);
         int[] open = new int[loads.info().maxEntries()];
         read(loads, indices, (index, load) -> open[index] = PoolAbi.Load.ACTIVE.getInt(load));
-        read(map, indices, (index, value) -> visitor.accept(index, counts(map, value, open[index])));
+        byte[] copy = new byte[map.valueSize()]; // an array is faster to read than a MemorySegment
+        read(map, indices, (index, value) -> {
+            MemorySegment.copy(value, ValueLayout.JAVA_BYTE, 0, copy, 0, copy.length);
+            visitor.accept(index, counts(map, copy, open[index]));
+        });
     }
 
     private void forEachCpu(Set<Integer> indices, BiConsumer<Integer, MemorySegment> visitor) {
@@ -165,8 +169,7 @@ public final class Counters implements DataPathCounts {
         return connections().keySet().stream().mapToInt(Place::proxy).max().orElse(0);
     }
 
-    private static TargetCounts counts(BpfMap map, MemorySegment perCpu, int open) {
-        byte[] value = perCpu.toArray(ValueLayout.JAVA_BYTE); // an array is faster to read than a MemorySegment
+    private static TargetCounts counts(BpfMap map, byte[] value, int open) {
         return new TargetCounts(
                 sum(map, value, TargetCounters.PACKETS, FlowAbi.DIRECTION_FORWARD),
                 sum(map, value, TargetCounters.PACKETS, FlowAbi.DIRECTION_REPLY),
