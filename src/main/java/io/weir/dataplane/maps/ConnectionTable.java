@@ -58,8 +58,8 @@ final class ConnectionTable {
                     || !knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));
             // Keep counters that are above 0, because the data path decrements them when the connections end.
             if (gone
-                    && Counters.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
-                    && Counters.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0) {
+                    && PerCpu.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
+                    && PerCpu.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0) {
                 removed.add(TargetAbi.ConnectionKey.LAYOUT.allocate().copyFrom(key));
             }
         });

@@ -1,5 +1,7 @@
 package io.weir.dataplane.maps;
 
+import static io.weir.dataplane.maps.PerCpu.cpuSlice;
+import static io.weir.dataplane.maps.PerCpu.sum;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.DiagnosisAbi;
@@ -371,30 +373,6 @@ public final class Counters implements DataPathCounts {
     /** Returns the jiffies that the expiry timer recorded at its last run, which was at most 50 ms ago. */
     public static long jiffies(BpfMap expiry) {
         return NodeAbi.Expiry.JIFFIES.get(expiry.get(0));
-    }
-
-    private static long sum(BpfMap map, MemorySegment value) {
-        long sum = 0;
-        for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-            sum += value.get(ValueLayout.JAVA_LONG_UNALIGNED, (long) cpu * map.cpuStride());
-        }
-        return sum;
-    }
-
-    static long sum(BpfMap map, MemorySegment value, Field field, int index) {
-        return sum(map, value.toArray(ValueLayout.JAVA_BYTE), field, index);
-    }
-
-    private static long sum(BpfMap map, byte[] value, Field field, int index) {
-        long sum = 0;
-        for (int start = 0; start < value.length; start += map.cpuStride()) {
-            sum += field.get(value, start, index);
-        }
-        return sum;
-    }
-
-    static MemorySegment cpuSlice(BpfMap map, MemorySegment value, int cpu) {
-        return value.asSlice((long) cpu * map.cpuStride(), map.cpuStride());
     }
 
     private static Place place(MemorySegment connectionKey) {

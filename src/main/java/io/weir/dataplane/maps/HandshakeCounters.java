@@ -49,7 +49,7 @@ final class HandshakeCounters {
         BpfMap pairs = maps.apply(MapShape.CONNECTIONS);
         pairs.forEach((key, value) -> {
             for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                MemorySegment counts = ConnectionCounts.HANDSHAKES.slice(Counters.cpuSlice(pairs, value, cpu), 0);
+                MemorySegment counts = ConnectionCounts.HANDSHAKES.slice(PerCpu.cpuSlice(pairs, value, cpu), 0);
                 add(ConnectionKey.PROXY.getInt(key), ConnectionKey.TARGET.getInt(key), counts);
             }
         });

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.maps;
+
+import io.weir.dataplane.abi.Field;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.Cpus;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+
+/** Reads a value of a per-CPU map, which holds one copy of its struct or counter for each CPU. */
+final class PerCpu {
+
+    private PerCpu() {}
+
+    static long sum(BpfMap map, MemorySegment value) {
+        long sum = 0;
+        for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
+            sum += value.get(ValueLayout.JAVA_LONG_UNALIGNED, (long) cpu * map.cpuStride());
+        }
+        return sum;
+    }
+
+    static long sum(BpfMap map, MemorySegment value, Field field, int index) {
+        return sum(map, value.toArray(ValueLayout.JAVA_BYTE), field, index);
+    }
+
+    static long sum(BpfMap map, byte[] value, Field field, int index) {
+        long sum = 0;
+        for (int start = 0; start < value.length; start += map.cpuStride()) {
+            sum += field.get(value, start, index);
+        }
+        return sum;
+    }
+
+    static MemorySegment cpuSlice(BpfMap map, MemorySegment value, int cpu) {
+        return value.asSlice((long) cpu * map.cpuStride(), map.cpuStride());
+    }
+}
