@@ -1,6 +1,7 @@
 package io.weir.stats;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -34,14 +35,14 @@ public final class Histogram {
     }
 
     public Distribution distribution() {
-        Distribution.Bucket[] buckets = new Distribution.Bucket[bounds.size()];
+        List<Distribution.Bucket> buckets = new ArrayList<>();
         long below = 0;
-        for (int i = 0; i < buckets.length; i++) {
+        for (int i = 0; i < bounds.size(); i++) {
             below += counts.getAcquire(i);
-            buckets[i] = new Distribution.Bucket(bounds.get(i), below);
+            buckets.add(new Distribution.Bucket(bounds.get(i), below));
         }
         return new Distribution(
-                List.of(buckets),
+                buckets,
                 below + counts.getAcquire(bounds.size()),
                 Duration.ofNanos(counts.getAcquire(bounds.size() + 1)));
     }

@@ -5,6 +5,7 @@ import io.weir.stats.Histogram;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -35,11 +36,7 @@ public final class CheckLatencies {
     /** Visits the histogram of each target in {@code present}, in that set's order. Discards all other histograms. */
     void forEach(Set<ProxyTarget> present, BiConsumer<ProxyTarget, Histogram> visitor) {
         keep(present);
-        for (ProxyTarget target : present) {
-            Histogram times = targets.get(target);
-            if (times != null) {
-                visitor.accept(target, times);
-            }
-        }
+        present.forEach(
+                target -> Optional.ofNullable(targets.get(target)).ifPresent(times -> visitor.accept(target, times)));
     }
 }

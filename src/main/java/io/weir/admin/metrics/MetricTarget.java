@@ -2,12 +2,8 @@ package io.weir.admin.metrics;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
-import io.weir.engine.Snapshot.TargetStatus;
-import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts.Place;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,23 +21,15 @@ record MetricTarget(ProxyStatus status, int index, List<String> labels) {
 
     /** The targets of all proxies, sorted. A target that several routes of one proxy use is listed once. */
     static Map<ProxyTarget, MetricTarget> all(Snapshot snapshot) {
-        List<ProxyStatus> proxies = new ArrayList<>(snapshot.proxies());
-        proxies.sort(Comparator.comparing(status -> status.proxy().name()));
-        Map<ProxyTarget, MetricTarget> all =
-                LinkedHashMap.newLinkedHashMap(snapshot.targets().size());
-        for (ProxyStatus status : proxies) {
-            Map<Endpoint, Integer> indices = new TreeMap<>();
-            for (TargetStatus target : status.allTargets().toList()) {
-                if (target.endpoint().isPresent()) {
-                    indices.putIfAbsent(target.endpoint().get(), target.index());
-                }
-            }
-            indices.forEach((endpoint, index) -> {
-                ProxyTarget target = new ProxyTarget(status.proxy().name(), endpoint);
-                all.put(target, new MetricTarget(status, index, labelsOf(target)));
-            });
+        Map<ProxyTarget, MetricTarget> all = new TreeMap<>();
+        for (ProxyStatus status : snapshot.proxies()) {
+            status.allTargets()
+                    .forEach(target -> target.endpoint()
+                            .ifPresent(endpoint -> all.computeIfAbsent(
+                                    new ProxyTarget(status.proxy().name(), endpoint),
+                                    key -> new MetricTarget(status, target.index(), labelsOf(key)))));
         }
-        return all;
+        return new LinkedHashMap<>(all);
     }
 
     static List<String> labelsOf(ProxyTarget target) {

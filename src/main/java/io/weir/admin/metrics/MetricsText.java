@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Writes metrics in the Prometheus and OpenMetrics text formats. The Prometheus client library is five times slower
@@ -38,8 +39,6 @@ final class MetricsText {
     private byte[] text = new byte[2 * PART_BYTES];
 
     private int length;
-
-    private record HistogramNames(byte[] bucket, byte[] count, byte[] sum) {}
 
     private MetricsText(Format format, Consumer<ByteBuffer> parts) {
         this.format = format;
@@ -77,15 +76,17 @@ final class MetricsText {
         byte[][] labels =
                 family.labels().stream().map(label -> bytes(label + "=\"")).toArray(byte[][]::new);
         byte[] plain = bytes(name);
-        HistogramNames names =
-                new HistogramNames(bytes(name + "_bucket"), bytes(name + "_count"), bytes(name + "_sum"));
+        byte[] bucket = bytes(name + "_bucket");
+        byte[] count = bytes(name + "_count");
+        byte[] sum = bytes(name + "_sum");
         for (Sample sample : family.samples()) {
-            if (sample instanceof Sample.Value one) {
-                put(plain);
-                putLabels(labels, one.labelValues());
-                endSample(labels.length > 0, one.value());
-            } else if (sample instanceof Sample.Times histogram) {
-                addHistogram(names, labels, histogram);
+            if (sample instanceof Sample.Times(List<String> values, Supplier<Distribution> reading)) {
+                Distribution times = reading.get();
+                addBuckets(bucket, labels, values, times);
+                add(count, labels, values, times.count());
+                add(sum, labels, values, MetricFamily.seconds(times.sum()));
+            } else if (sample instanceof Sample.Value one) {
+                add(plain, labels, one.labelValues(), one.value());
             }
             if (length >= PART_BYTES) {
                 parts.accept(ByteBuffer.wrap(text, 0, length));
@@ -100,35 +101,35 @@ final class MetricsText {
                 : type.name().toLowerCase(Locale.ROOT);
     }
 
-    private void addHistogram(HistogramNames names, byte[][] labels, Sample.Times sample) {
-        Distribution times = sample.distribution().get();
+    private void addBuckets(byte[] name, byte[][] labels, List<String> values, Distribution times) {
         int start = length;
-        put(names.bucket());
-        putLabels(labels, sample.labelValues());
-        byte[] labelText = Arrays.copyOfRange(text, start + names.bucket().length, length);
+        begin(name, labels, values);
         put(labels.length == 0 ? '{' : ',');
         byte[] beginning = Arrays.copyOfRange(text, start, length);
         for (Distribution.Bucket below : times.buckets()) {
             put(bounds.computeIfAbsent(below.bound(), time -> bound(MetricFamily.seconds(time))));
-            endSample(true, below.count());
+            end(below.count());
             put(beginning);
         }
         put(INFINITY);
-        endSample(true, times.count());
-        put(names.count());
-        put(labelText);
-        endSample(labels.length > 0, times.count());
-        put(names.sum());
-        put(labelText);
-        endSample(labels.length > 0, MetricFamily.seconds(times.sum()));
+        end(times.count());
     }
 
     private static byte[] bound(double seconds) {
-        return bytes("le=\"" + Collector.doubleToGoString(seconds) + "\"");
+        return bytes("le=\"" + Collector.doubleToGoString(seconds) + "\"}");
     }
 
-    /** Writes a sample's labels, without the closing brace. */
-    private void putLabels(byte[][] labels, List<String> values) {
+    private void add(byte[] name, byte[][] labels, List<String> values, double value) {
+        begin(name, labels, values);
+        if (labels.length > 0) {
+            put('}');
+        }
+        end(value);
+    }
+
+    /** Writes a sample's name and labels, without the closing brace. */
+    private void begin(byte[] name, byte[][] labels, List<String> values) {
+        put(name);
         for (int i = 0; i < labels.length; i++) {
             put(i == 0 ? '{' : ',');
             put(labels[i]);
@@ -137,10 +138,7 @@ final class MetricsText {
         }
     }
 
-    private void endSample(boolean hasLabels, double value) {
-        if (hasLabels) {
-            put('}');
-        }
+    private void end(double value) {
         put(' ');
         long whole = (long) value;
         if (whole != value || Math.abs(value) > EXACT) {
@@ -153,37 +151,28 @@ final class MetricsText {
         put('\n');
     }
 
-    /** Copies a label's value. Most values are plain ASCII, and need neither escapes nor a temporary array. */
     private void putEscaped(String value) {
-        reserve(value.length());
-        byte[] into = text;
-        int end = length;
-        for (int i = 0; i < value.length(); i++) {
-            char next = value.charAt(i);
-            if (next > '~' || next == '"' || next == '\\' || next == '\n') {
+        byte[] bytes = bytes(value);
+        for (byte next : bytes) {
+            if (next == '"' || next == '\\' || next == '\n') {
                 put(bytes(value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n")));
                 return;
             }
-            into[end++] = (byte) next;
         }
-        length = end;
+        put(bytes);
     }
 
     private void put(char ascii) {
         text[length++] = (byte) ascii;
     }
 
+    /** Appends bytes, and leaves 8 bytes spare so that callers can then append characters without a size check. */
     private void put(byte[] bytes) {
-        reserve(bytes.length);
+        if (length + bytes.length + Long.BYTES > text.length) {
+            text = Arrays.copyOf(text, 2 * (text.length + bytes.length));
+        }
         System.arraycopy(bytes, 0, text, length, bytes.length);
         length += bytes.length;
-    }
-
-    /** Makes room for this many bytes, plus 8 so that callers can then append characters without a size check. */
-    private void reserve(int bytes) {
-        if (length + bytes + Long.BYTES > text.length) {
-            text = Arrays.copyOf(text, 2 * (text.length + bytes));
-        }
     }
 
     private static byte[] bytes(String text) {

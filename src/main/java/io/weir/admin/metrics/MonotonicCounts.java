@@ -5,7 +5,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -75,9 +74,7 @@ final class MonotonicCounts<K, S> {
 
         long[] sum() {
             long[] sum = carried.clone();
-            for (Map.Entry<S, long[]> slot : last.entrySet()) {
-                add(sum, slot.getValue());
-            }
+            last.forEach((_, row) -> add(sum, row));
             return sum;
         }
     }
@@ -95,9 +92,8 @@ final class MonotonicCounts<K, S> {
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {
         Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
-        Function<K, Account<S>> opener = this::open;
         now.forEach((key, rows) -> {
-            Account<S> account = accounts.computeIfAbsent(key, opener);
+            Account<S> account = accounts.computeIfAbsent(key, this::open);
             account.wasConfigured |= isConfigured.test(key);
             shown.put(key, account.update(rows));
         });
