@@ -45,12 +45,11 @@ public final class AdminServer implements AutoCloseable {
         RouteTable table = tableOf(node, events);
         this.callers = new Authenticator(Authenticator.Terms.of(settings), node.isOwn(), node.refused());
         this.listener = new AdminListener(settings);
-        Dashboard dashboard = new Dashboard();
-        RequestFilter filter = new RequestFilter(table, dashboard, callers, node.refused());
+        RequestFilter filter = new RequestFilter(table, callers, node.refused());
         this.server = Javalin.create(config -> {
             listener.configure(config);
             addRoutes(config, table, filter, node.operations()::status);
-            dashboard.addRoutes(config);
+            Dashboard.addRoutes(config);
         });
     }
 

@@ -79,7 +79,7 @@ final class Dashboard {
             "Cache-Control",
             "no-cache"); // browsers must revalidate, because the files change with each version of Weir
 
-    private final Map<String, File> files =
+    private static final Map<String, File> BY_PATH =
             FILES.stream().map(File::read).collect(Collectors.toUnmodifiableMap(File::path, Function.identity()));
 
     /** A static file of the dashboard, with its URL path, content type, content and ETag. */
@@ -118,12 +118,14 @@ final class Dashboard {
         }
     }
 
-    boolean has(String path) {
-        return files.containsKey(path);
+    private Dashboard() {}
+
+    static boolean has(String path) {
+        return BY_PATH.containsKey(path);
     }
 
-    void addRoutes(JavalinConfig config) {
-        for (File file : files.values()) {
+    static void addRoutes(JavalinConfig config) {
+        for (File file : BY_PATH.values()) {
             for (HandlerType method : List.of(HandlerType.GET, HandlerType.HEAD)) {
                 config.routes.addHttpHandler(method, file.path(), file::answer);
             }

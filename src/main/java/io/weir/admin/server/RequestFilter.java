@@ -32,14 +32,12 @@ final class RequestFilter {
             new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
 
     private final RouteTable table;
-    private final Dashboard dashboard;
     private final Authenticator callers;
     private final RefusedCalls refused;
 
-    RequestFilter(RouteTable table, Dashboard dashboard, Authenticator callers, RefusedCalls refused) {
+    RequestFilter(RouteTable table, Authenticator callers, RefusedCalls refused) {
         this.refused = refused;
         this.table = table;
-        this.dashboard = dashboard;
         this.callers = callers;
     }
 
@@ -56,7 +54,7 @@ final class RequestFilter {
             context.header("Cache-Control", "no-store");
         }
         allowOrigin(context, caller);
-        Set<String> methods = dashboard.has(path) ? Dashboard.METHODS : table.methods(path);
+        Set<String> methods = Dashboard.has(path) ? Dashboard.METHODS : table.methods(path);
         if (method.equals("OPTIONS") && !methods.isEmpty()) {
             admit(Access.ANYONE, caller);
             answerOptions(context, caller, methods);
@@ -65,7 +63,7 @@ final class RequestFilter {
         Optional<Route> route = table.find(method, path);
         Request.setRights(context, admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller));
         route.ifPresent(admitted -> context.attribute(ADMITTED, admitted));
-        boolean isFile = dashboard.has(path) && (method.equals("GET") || method.equals("HEAD"));
+        boolean isFile = Dashboard.has(path) && (method.equals("GET") || method.equals("HEAD"));
         if (route.isEmpty() && !isFile) {
             refuseUnknown(method, methods);
         }

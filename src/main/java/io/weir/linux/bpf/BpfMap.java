@@ -47,6 +47,9 @@ public final class BpfMap implements AutoCloseable {
      */
     private static final int ENTRIES_PER_BATCH = 4096;
 
+    /** Most hash maps are nearly empty, and clearing a large buffer for them would take as long as reading them. */
+    private static final int ENTRIES_IN_FIRST_BATCH = 128;
+
     private final Descriptor descriptor;
     private final MapInfo info;
     private final int valueSize;
@@ -213,7 +216,7 @@ public final class BpfMap implements AutoCloseable {
     }
 
     public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
-        try (MapSlices slices = slices(ENTRIES_PER_BATCH)) {
+        try (MapSlices slices = new MapSlices(this, ENTRIES_IN_FIRST_BATCH, ENTRIES_PER_BATCH)) {
             while (slices.hasNext()) {
                 slices.next(visitor);
             }
@@ -246,7 +249,7 @@ public final class BpfMap implements AutoCloseable {
 
     /** Returns an iterator that reads about {@code entries} entries at a time. The map must support batch lookups. */
     public MapSlices slices(int entries) {
-        return new MapSlices(this, entries);
+        return new MapSlices(this, entries, entries);
     }
 
     /** Writes {@code count} entries in one batch. {@code keys} and {@code values} are packed arrays. */

@@ -21,6 +21,7 @@ public final class MapSlices implements AutoCloseable {
 
     private final Arena arena = Arena.ofConfined();
     private final BpfMap map;
+    private final int maxEntries;
     private final MemorySegment cursor;
     private MemorySegment from = MemorySegment.NULL;
     private final MemorySegment count = arena.allocate(JAVA_INT);
@@ -36,11 +37,13 @@ public final class MapSlices implements AutoCloseable {
         }
     }
 
-    MapSlices(BpfMap map, int entries) {
+    /** The first batch holds up to {@code firstEntries} entries, and each later batch up to {@code maxEntries}. */
+    MapSlices(BpfMap map, int firstEntries, int maxEntries) {
         this.map = map;
+        this.maxEntries = Math.clamp(map.info().maxEntries(), 1, maxEntries);
         // The kernel keeps its position in the cursor: a bucket number for a hash map, or a key for an LPM trie.
         this.cursor = arena.allocate(Math.max(8, map.keySize()), 8);
-        this.batch = new Batch(map, Math.min(entries, Math.max(1, map.info().maxEntries())), arena);
+        this.batch = new Batch(map, Math.min(firstEntries, this.maxEntries), arena);
     }
 
     public boolean hasNext() {
@@ -55,6 +58,9 @@ public final class MapSlices implements AutoCloseable {
      *     batches
      */
     public void next(BiPredicate<MemorySegment, MemorySegment> visitor) {
+        if (from.equals(cursor) && batch.entries < maxEntries) {
+            batch = new Batch(map, maxEntries, arena);
+        }
         int result = read();
         while (result == -Errno.ENOSPC) {
             // A single hash bucket has more entries than the buffer holds, so retry with a larger buffer.

@@ -37,6 +37,8 @@ public final class Bird {
     private static final int TIMEOUT_SECONDS = 2;
     private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
 
+    private static final Pattern REPLY_CODE = Pattern.compile("^(\\d{4}-| )");
+
     /** Matches the start of an unindented line. In BIRD's output, such a line begins the next protocol's entry. */
     private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
 
@@ -163,7 +165,7 @@ public final class Bird {
                 }
                 return text.toString();
             }
-            text.append(line.replaceFirst("^(\\d{4}-| )", "")).append('\n');
+            text.append(REPLY_CODE.matcher(line).replaceFirst("")).append('\n');
         }
         throw new EOFException("connection closed");
     }
