@@ -19,6 +19,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -242,9 +243,10 @@ final class Installation implements AutoCloseable {
                 }
                 int next = offset + ROOM;
                 for (int target : slots) {
-                    for (int i = 0; i < times; i++) {
-                        words.writeShorts(offset++, (short) target);
-                    }
+                    short[] repeated = new short[times];
+                    Arrays.fill(repeated, (short) target);
+                    words.writeShorts(offset, repeated);
+                    offset += times;
                 }
                 offset = next;
                 map(MapShape.GROUPS).update(number(2 * group + family.ordinal(), arena), slice);

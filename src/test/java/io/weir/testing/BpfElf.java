@@ -4,8 +4,11 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** The functions of a compiled BPF object, read from its ELF file (elf(5), 64 bits, little-endian). */
@@ -31,6 +34,9 @@ public final class BpfElf {
     private final ByteBuffer file;
     private final List<Section> sections;
     private final List<Symbol> symbols = new ArrayList<>();
+
+    /** The symbol of each relocation, by section and offset. */
+    private final Map<Integer, Map<Integer, Symbol>> relocations = new HashMap<>();
 
     private record Section(int name, int type, int offset, int size, int link, int info) {}
 
@@ -76,9 +82,12 @@ public final class BpfElf {
     public List<Function> functions() {
         return symbols.stream()
                 .filter(symbol -> symbol.type() == STT_FUNC)
-                .map(symbol -> new Function(
-                        symbol.name(), !isText(symbol.section()), symbol.section(), symbol.value(), symbol.size()))
+                .map(this::function)
                 .toList();
+    }
+
+    private Function function(Symbol symbol) {
+        return new Function(symbol.name(), !isText(symbol.section()), symbol.section(), symbol.value(), symbol.size());
     }
 
     public List<Instruction> instructions(Function function) {
@@ -133,20 +142,25 @@ public final class BpfElf {
     }
 
     private Function functionAt(int section, int start) {
-        return functions().stream()
-                .filter(function -> function.section() == section && function.start() == start)
+        return symbols.stream()
+                .filter(symbol -> symbol.type() == STT_FUNC && symbol.section() == section && symbol.value() == start)
+                .map(this::function)
                 .findFirst()
                 .orElseThrow();
     }
 
     private Optional<Symbol> relocation(int section, int offset) {
+        return Optional.ofNullable(
+                relocations.computeIfAbsent(section, this::readRelocations).get(offset));
+    }
+
+    private Map<Integer, Symbol> readRelocations(int section) {
         return sections.stream()
                 .filter(table -> table.type() == SHT_REL && table.info() == section)
                 .flatMapToInt(table -> IntStream.iterate(
                         table.offset(), at -> at < table.offset() + table.size(), at -> at + RELOCATION_BYTES))
-                .filter(at -> file.getInt(at) == offset)
-                .mapToObj(at -> symbols.get(file.getInt(at + 12)))
-                .findFirst();
+                .boxed()
+                .collect(Collectors.toMap(file::getInt, at -> symbols.get(file.getInt(at + 12))));
     }
 
     private boolean isText(int section) {

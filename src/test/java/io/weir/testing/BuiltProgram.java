@@ -24,10 +24,11 @@ public final class BuiltProgram {
      * (CDS) archive, so that the JVM starts faster.
      */
     public static List<String> wordsOfClass(Class<?> main, String... arguments) {
-        List<String> words = words(arguments);
+        List<String> words = words();
         int classPath = words.indexOf("-cp") + 1;
         words.set(classPath, words.get(classPath) + ":" + System.getProperty("java.class.path"));
         words.set(words.indexOf("io.weir.Main"), main.getName());
+        words.addAll(List.of(arguments));
         return words;
     }
 
@@ -41,7 +42,7 @@ public final class BuiltProgram {
         } catch (IOException failed) {
             throw new UncheckedIOException("the program is not built", failed);
         }
-        Path classes = target.resolve("weir.jsa");
+        Path classes = archive(target, arguments);
         if (Files.isReadable(classes)) {
             words.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:aot=off", "-Xlog:cds=off"));
             if (Boolean.getBoolean("weir.quickStart")) {
@@ -51,10 +52,20 @@ public final class BuiltProgram {
                 // Huge pages avoid page faults, at the cost of more memory. Turn off the page size log, because the JVM
                 // prints a warning to stdout if the kernel has no huge pages.
                 words.addAll(List.of("-XX:+UseTransparentHugePages", "-Xlog:pagesize=off"));
+                // A test's node runs for seconds, so inlining costs the compiler more time than it saves. Loops are
+                // compiled early instead.
+                words.addAll(List.of("-XX:C1MaxInlineSize=8", "-XX:Tier3BackEdgeThreshold=5000"));
             }
         }
         words.add("io.weir.Main");
         words.addAll(List.of(arguments));
         return words;
+    }
+
+    /** Chooses the class archive as the launcher does. Released versions have no separate archive for commands. */
+    private static Path archive(Path target, String... arguments) {
+        boolean startsNode = arguments.length == 0 || arguments[0].equals("run") || arguments[0].startsWith("-");
+        Path forCommands = target.resolve("commands.jsa");
+        return startsNode || !Files.exists(forCommands) ? target.resolve("weir.jsa") : forCommands;
     }
 }

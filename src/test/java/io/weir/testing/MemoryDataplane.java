@@ -176,7 +176,7 @@ public final class MemoryDataplane implements Dataplane {
             case Write.RemoveSniRoute remove -> routes.remove(remove.key());
             case Write.PutPort put -> {
                 ports.put(put.port(), put.bits());
-                ports.values().removeIf(bits -> bits == 0);
+                ports.remove(put.port(), 0);
             }
             case Write.PutParameters put -> parameters = put.parameters();
             case Write.Attach attach -> hooks.put(attach.interfaceName(), attach.hook());
