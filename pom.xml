@@ -10,10 +10,6 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Tags of tests that `./weir test` leaves out. -->
-    <weir.excluded>slow</weir.excluded>
-    <!-- The highest tier of Java's compilers in tests. Only long simulations pay for the second compiler. -->
-    <weir.tier>4</weir.tier>
     <junit.version>6.1.3</junit.version>
   </properties>
 
@@ -30,6 +26,7 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>1.6.8</version></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>1.0.0</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>${junit.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><version>${junit.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version><scope>test</scope></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>2.0.8</version><scope>test</scope></dependency>
   </dependencies>
@@ -178,26 +175,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
+        <!-- Only for IDEs and `mvn test`. `./weir test` uses io.weir.runner instead. -->
         <configuration>
-          <!-- Labs wait for a third of their time, so three forks almost fill two CPUs. Resource names contain the process id. -->
-          <forkCount>3</forkCount>
-          <!-- A fixed order of classes and methods, in which the longest test, PackageTest, begins early. -->
-          <runOrder>reversealphabetical</runOrder>
-          <reuseForks>true</reuseForks>
-          <!-- The C2 compiler pays off only in the simulations, so it gets only the hottest methods. -->
-          <argLine>
-            --enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC -XX:+UseTransparentHugePages -Xlog:pagesize=off
-            -XX:TieredStopAtLevel=${weir.tier}
-            -XX:Tier4InvocationThreshold=200000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000
-            -XX:Tier4BackEdgeThreshold=600000
-          </argLine>
-          <!-- The tests start the program several hundred times. Benchmarks start it as users do. -->
-          <systemPropertyVariables><weir.quickStart>true</weir.quickStart></systemPropertyVariables>
-          <excludedGroups>${weir.excluded}</excludedGroups>
-          <trimStackTrace>true</trimStackTrace>
-          <useFile>true</useFile>
-          <!-- `./weir test` prints a class's output only if the class fails. -->
-          <redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g</argLine>
+          <excludedGroups>slow</excludedGroups>
         </configuration>
       </plugin>
       <plugin>

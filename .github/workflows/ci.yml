@@ -35,7 +35,7 @@ jobs:
           name: test-logs
           path: |
             target/*.log
-            target/surefire-reports/
+            target/test-logs/
 
   package:
     if: github.ref_type == 'tag'

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Runs and counts the tests, and formats the sources. Sourced by weir.
+# Runs the tests, and formats the sources. Sourced by weir.
 
-# The slow tests with the tag "alone". They run after all others, because their emulated NICs cannot share the CPU with race tests.
-TESTS_ALONE=CardsTest
-PROGRESS_SECONDS=30
-# Lines that only go to target/test.log: information, Maven's own stack traces, and its general advice.
-MAVEN_NOISE='^$|^\[INFO\]|^\[ERROR\][[:space:]]*($|at (org\.apache|org\.codehaus|java\.base)|(-> )?\[Help|To see the|Re-run Maven|For more info)'
+# The options of the JVMs that run tests. The C2 compiler pays off only in the simulations, so it gets only the hottest methods.
+# weir.quickStart lets the tests start Weir with options that trade memory for time (see BuiltProgram). Benchmarks do not use them.
+TEST_JVM_OPTIONS=(-ea --enable-native-access=ALL-UNNAMED -Xmx1g -Xmn256m -XX:+UseSerialGC -XX:+UseTransparentHugePages -Xlog:pagesize=off
+                  -XX:Tier4InvocationThreshold=200000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000
+                  -XX:Tier4BackEdgeThreshold=600000 -Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8 -Dweir.quickStart=true)
 
 run_tests() {
     local arguments=() names=() servers=() excluded=slow quick=0
@@ -26,34 +26,30 @@ run_tests() {
     done
     ((quick == 0)) || arguments+=(-Dweir.quick=true)
     # The C2 compiler pays off only in long simulations. Quick runs and CI use fewer random cases, so their simulations are short.
-    [[ $quick == 0 && ${CI:-} != true ]] || arguments+=(-Dweir.tier=1)
+    [[ $quick == 0 && ${CI:-} != true ]] || arguments+=(-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=160m)
     require_tests "${names[@]}"
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${servers[@]}"
     find_java
     build_everything
     mount_bpffs
-    if ((${#names[@]})); then
-        arguments+=("-Dtest=$(IFS=,; echo "${names[*]}")" -Dsurefire.failIfNoSpecifiedTests=true)
-    fi
-    rm -rf "$TARGET/surefire-reports" "$TARGET/test.log"
+    [[ ! -r $TARGET/weir.jsa ]] || arguments+=(-XX:SharedArchiveFile="$TARGET/weir.jsa" -Xlog:aot=off -Xlog:cds=off)
+    rm -rf "$TARGET/test-logs"
     say "running the tests"
-    local status=0
-    if ((${#names[@]})) || [[ -n $excluded ]]; then
-        maven_test -Dweir.excluded="$excluded" "${arguments[@]}" || status=$?
-    else
-        maven_test -Dweir.excluded=alone "${arguments[@]}" || status=$?
-        maven_test -Dweir.excluded="$excluded" -Dtest="$TESTS_ALONE" "${arguments[@]}" || status=$?
-    fi
+    local status=0 java=$JAVA_HOME/bin/java
+    # --default-signal=HUP: under nohup, every process that a test starts would otherwise ignore SIGHUP.
+    env --chdir="$ROOT" --default-signal=HUP "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dstdout.encoding=UTF-8 \
+        -cp "$(test_class_path)" io.weir.runner.Runner "$(IFS=,; echo "${names[*]}")" \
+        "$java" "${TEST_JVM_OPTIONS[@]}" "${arguments[@]}" -Dweir.excluded="$excluded" -cp "$(worker_class_path)" || status=$?
     give_back
-    summarise "$status"
+    return "$status"
 }
 
-# Runs Maven's tests with the default SIGHUP action. Otherwise, under nohup, every process that a test starts would ignore SIGHUP.
-maven_test() {
-    (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never surefire:test "$@") 2>&1 | tee -a "$TARGET/test.log" | show_progress
+# Prints the class path of the JVMs that run tests. It begins with the program's class path, as the class archive requires.
+worker_class_path() {
+    echo "$(runtime_class_path):$TARGET/test-classes:$(tr : '\n' <"$TARGET/classpath.test" | grep -vxFf <(libraries) | paste -sd:)"
 }
 
-# Checks the test names, because Maven silently ignores an unknown name if another one matches.
+# Checks the names of test classes before the build, which can take minutes.
 require_tests() {
     local names=() known=() name class unknown=0
     IFS=, read -ra names <<<"$(IFS=,; echo "$*")"
@@ -67,9 +63,6 @@ require_tests() {
         class=${class%%\$*}
         if [[ -n $class ]] && ! any_matches "$class" "${known[@]}"; then
             say "test: there is no test class '$name'; near it: $(nearest "$class" "${known[@]}")"
-            unknown=1
-        elif [[ $* == *#* && $name != *[#\$!]* ]] && grep -rqs --include="$class.java" '@Nested' "$ROOT/src/test/java"; then
-            say "test: run '$name' by itself, because Maven skips nested test classes if another name selects a method"
             unknown=1
         fi
     done
@@ -107,97 +100,6 @@ nearest() {
         }
         { print (index(tolower($0), tolower(wanted)) ? 0 : distance(tolower(wanted), tolower($0))), $0 }' |
         sort -k1,1n -k2 | head -n 3 | cut -d" " -f2 | paste -sd" " | sed 's/ /, /g'
-}
-
-# Reads Maven's output. Prints warnings and errors at once, a progress line every PROGRESS_SECONDS, and at the end the logs of the
-# test classes that failed or never finished.
-show_progress() {
-    local line status class classes=0 tests=0 failures=() due=$((SECONDS + PROGRESS_SECONDS))
-    local -A running=()
-    while true; do
-        # Only poll for input. A read with a timeout can lose a character if it expires while a line arrives.
-        if ! read -r -t 0; then
-            sleep 1
-        else
-            status=0
-            IFS= read -r line || status=$?
-            line=${line//$'\e[0m'/}
-            if [[ $line =~ ^\[INFO\]\ Running\ (.+)$ ]]; then
-                running[${BASH_REMATCH[1]}]=1
-            elif [[ $line =~ ^\[([A-Z]+)\]\ Tests\ run:\ ([0-9]+),.*\ --\ in\ (.+)$ ]]; then
-                class=${BASH_REMATCH[3]} classes=$((classes + 1)) tests=$((tests + BASH_REMATCH[2]))
-                [[ ${BASH_REMATCH[1]} != ERROR ]] || failures+=("$class")
-                unset 'running[$class]'
-            fi
-            [[ $line =~ $MAVEN_NOISE ]] || printf '%s\n' "$line"
-            ((status == 0)) || break
-        fi
-        if ((SECONDS >= due)); then
-            due=$((SECONDS + PROGRESS_SECONDS))
-            line=$(printf '%s\n' "${!running[@]}" | sed 's/.*\.//' | sort | paste -sd' ')
-            say "$(elapsed) $tests tests in $classes classes finished, ${#failures[@]} classes failed${line:+; running $line}"
-        fi
-    done
-    for class in "${failures[@]}" "${!running[@]}"; do
-        show_log "$class"
-    done
-}
-
-elapsed() { printf '%d:%02d' $((SECONDS / 60)) $((SECONDS % 60)); }
-
-# Prints what a test class wrote to stdout and stderr.
-show_log() {
-    local log=$TARGET/surefire-reports/$1-output.txt
-    [[ -s $log ]] || return 0
-    echo "---- output of $1 (${log#"$ROOT"/})"
-    cat "$log"
-    echo "---- end of the output of $1"
-}
-
-list_slowest() {
-    sed -nE 's/.*Time elapsed: ([0-9]+)[0-9.]* s.* -- in .*\.([^.]+)$/\1 \2/p' "$TARGET/test.log" | sort -rn |
-        awk 'NR <= 5 { printf "%s%s %d s", (NR > 1 ? ", " : ""), $2, $1 }'
-}
-
-# Prints a summary whose last line has the test counts. Under CI, a skipped test is a failure, because CI must be able to run every test.
-summarise() {
-    local status=$1 reports=("$TARGET"/surefire-reports/TEST-*.xml) tests=0 failed=0 skipped=0
-    if [[ -e ${reports[0]} ]]; then
-        read -r tests failed skipped < <(count_reports "${reports[@]}")
-    fi
-    local passed=$((tests - failed - skipped))
-    ((skipped == 0)) || list_skipped "${reports[@]}"
-    if [[ ${CI:-} == true ]] && ((skipped > 0)); then
-        say "$skipped tests were skipped, which CI does not allow; the reasons are above"
-        status=1
-    fi
-    if ((tests == 0)); then
-        say "no test ran"
-        status=1
-    fi
-    if ((failed > 0)); then
-        status=1
-    fi
-    ((tests == 0)) || say "took $(elapsed); slowest: $(list_slowest)"
-    say "Maven's log is target/test.log; the output of each class is in target/surefire-reports"
-    echo "$passed passed, $failed failed, $skipped skipped"
-    exit "$status"
-}
-
-count_reports() {
-    awk '/<testsuite / {
-            tests += attribute("tests"); failed += attribute("errors") + attribute("failures"); skipped += attribute("skipped")
-         }
-         function attribute(name) { return match($0, " " name "=\"[0-9]+") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : 0 }
-         END { print tests + 0, failed + 0, skipped + 0 }' "$@"
-}
-
-list_skipped() {
-    awk 'match($0, /<testcase name="[^"]*"/) { name = substr($0, RSTART + 16, RLENGTH - 17) }
-         match($0, /<skipped( message="[^"]*")?/) {
-            reason = substr($0, RSTART + 18, RLENGTH - 19)
-            print "weir: skipped " name ": " (reason == "" ? "no reason given" : reason)
-         }' "$@" >&2
 }
 
 run_system_test() {

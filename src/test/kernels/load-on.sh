@@ -41,9 +41,9 @@ choose_architecture() {
         ARCHITECTURE=$(dpkg --print-architecture)
     fi
     case $ARCHITECTURE in
-        amd64) # with ERMS and FSRM, the kernel copies memory byte by byte, which the emulator does slowly
+        amd64) # the features of newer CPUs, such as ERMS and five-level paging, are slow to emulate
             TRIPLET=x86_64-linux-gnu CONSOLE=ttyS0 PACKAGE=qemu-system-x86
-            MACHINE=(qemu-system-x86_64 -cpu "max,erms=off,fsrm=off")
+            MACHINE=(qemu-system-x86_64 -cpu Nehalem)
             ;;
         arm64) # pointer authentication with the standard algorithm would take most of the emulator's time
             TRIPLET=aarch64-linux-gnu CONSOLE=ttyAMA0 PACKAGE=qemu-system-arm
@@ -149,17 +149,11 @@ build_guest() {
 
 # Prints the test command for the guest, which sees this machine's files at the same paths.
 test_command() {
-    local class_path launcher
     find_java
     [[ -d $TARGET/test-classes ]] || die "the tests are not built: run ./weir test first"
-    class_path=$(test_class_path)
-    launcher=${class_path#*junit-platform-engine/}
-    launcher=$(find "${HOME:-/root}/.m2" -name "junit-platform-launcher-${launcher%%/*}.jar" -print -quit)
-    [[ -n $launcher ]] || die "lacks junit-platform-launcher: run ./weir test once, which fetches it"
-    "$JAVA_HOME/bin/javac" -cp "$class_path:$launcher" -d "$WORK/runner" "$HERE/RunTests.java"
     printf 'cd %q\nexport PATH=%q JAVA_HOME=%q\n' "$ROOT" "$PATH" "$JAVA_HOME"
     printf '%q ' "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
-        -Xmx300m -Dweir.timeoutSeconds=600 ${MEGABYTES:+"-Dweir.megabytes=$MEGABYTES"} -cp "$WORK/runner:$launcher:$class_path" RunTests "${tests[@]}"
+        -Xmx300m -Dweir.timeoutSeconds=600 ${MEGABYTES:+"-Dweir.megabytes=$MEGABYTES"} -cp "$(test_class_path)" io.weir.runner.Worker "${tests[@]}"
 }
 
 # Boots the guest and prints its output without terminal control sequences. The kernel does not zero the memory that it allocates, because
@@ -167,7 +161,7 @@ test_command() {
 boot() {
     timeout --kill-after=10 "$SECONDS_TO_RUN" "${MACHINE[@]}" -accel tcg -m 1024 -smp 1 -nographic -no-reboot -nic none \
         -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap -kernel "$1" -initrd "$2" \
-        -append "console=$CONSOLE quiet panic=-1 mitigations=off init_on_alloc=0 rdinit=/init" </dev/null 2>&1 |
+        -append "console=$CONSOLE quiet panic=-1 mitigations=off init_on_alloc=0 nokaslr cryptomgr.notests cgroup.memory=nokmem rdinit=/init" </dev/null 2>&1 |
         sed -u 's/\r//g; s/\x1b[^a-zA-Z]*[a-zA-Z]//g'
 }
 

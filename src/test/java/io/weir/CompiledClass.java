@@ -43,8 +43,9 @@ public record CompiledClass(String name, Set<String> uses, ClassModel model) {
     }
 
     private static Path directoryOf(Class<?> type) {
-        return Path.of(URI.create(
+        Path source = Path.of(URI.create(
                 type.getProtectionDomain().getCodeSource().getLocation().toString()));
+        return source.endsWith("weir.jar") ? source.resolveSibling("classes") : source;
     }
 
     private static CompiledClass read(Path file) {

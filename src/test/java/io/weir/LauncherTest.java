@@ -38,14 +38,6 @@ class LauncherTest {
                 .hasLineCount(1);
     }
 
-    /** If any name on the command line selects a method, Maven skips all nested test classes. */
-    @Test
-    void a_class_with_nested_tests_cannot_be_run_together_with_a_single_test_method() throws Exception {
-        Ended ended = run(List.of("./weir", "test", "SharedNodeTest", "CliTest#any"));
-        assertThat(ended.status()).as(ended.output()).isEqualTo(2);
-        assertThat(ended.output()).startsWith("weir: test: run 'SharedNodeTest' by itself");
-    }
-
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -67,24 +59,6 @@ class LauncherTest {
                 "bash",
                 names));
         assertThat(ended.output()).isEqualTo("taken\n");
-    }
-
-    @Test
-    void the_test_command_prints_output_only_for_classes_that_failed_or_did_not_finish(@TempDir Path tree)
-            throws Exception {
-        String script = """
-                ROOT=$1 TARGET=$1/target
-                . src/launcher/check.sh
-                mkdir -p $TARGET/surefire-reports
-                for name in Passed Failed Unfinished; do echo "log of $name" >$TARGET/surefire-reports/$name-output.txt; done
-                {
-                    printf '[INFO] Running %s\\n' Passed Failed Unfinished
-                    printf '[%s] Tests run: 1, Skipped: 0 -- in %s\\n' INFO Passed ERROR Failed
-                } | show_progress
-                """;
-        Ended ended = run(List.of("bash", "-c", script, "bash", tree.toString()));
-        assertThat(ended.output().lines().filter(line -> !line.startsWith("----")))
-                .containsExactly("[ERROR] Tests run: 1, Skipped: 0 -- in Failed", "log of Failed", "log of Unfinished");
     }
 
     @ParameterizedTest

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.runner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import io.weir.testing.BuiltProgram;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests {@code ./weir test} with the sample classes at the end of this file. */
+class RunnerTest {
+
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+
+    @TempDir
+    Path logs;
+
+    @Test
+    void every_kind_of_failure_is_counted_and_only_failed_classes_print_their_output() throws Exception {
+        List<String> worker = BuiltProgram.wordsOfClass(Worker.class);
+        worker.addAll(1, List.of("-Dweir.excluded=slow", "-Dweir.tests=!#is_excluded_by_name"));
+        Report report = report();
+
+        new Runner(worker, report).run(List.of(Crashing.class, Failing.class, Passing.class));
+
+        assertThat(report.printSummary(true)).isFalse();
+        assertThat(output.toString(StandardCharsets.UTF_8))
+                .contains("FAILED Crashing: the JVM exited with code 0", "output before the crash")
+                .contains("Failing > fails()", "AssertionError: wrong value", "IllegalStateException: cleanup failed")
+                .contains("SKIPPED RunnerTest$Passing > is_skipped(): needs a feature")
+                .doesNotContain("output without a line break")
+                .endsWith("\n1 passed, 3 failed, 1 skipped\n");
+        assertThat(report.logFile(Passing.class)).content().contains("output without a line break");
+    }
+
+    @Test
+    void a_run_fails_if_no_test_ran_or_if_a_test_is_skipped_in_ci() throws Exception {
+        Report report = report();
+        assertThat(report.printSummary(true)).isFalse();
+        report.add(Passing.class, new Event(Event.Kind.PASSED, "one"));
+        assertThat(report.printSummary(false)).isTrue();
+        report.add(Passing.class, new Event(Event.Kind.SKIPPED, "two"));
+        assertThat(report.printSummary(true)).isTrue();
+        assertThat(report.printSummary(false)).isFalse();
+    }
+
+    @Test
+    void the_schedule_returns_each_class_once_and_lab_tests_only_from_its_front() {
+        Schedule schedule = new Schedule(List.of(RunnerTest.class, Passing.class, Lab.class));
+        assertThat(schedule.takeFromBack()).contains(RunnerTest.class);
+        assertThat(schedule.takeFromBack()).isEmpty();
+        assertThat(schedule.takeFromFront()).contains(Lab.class);
+        assertThat(schedule.takeFromFront()).isEmpty();
+        assertThat(schedule.takeAlone()).contains(Passing.class);
+        assertThat(schedule.takeAlone()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                          | true
+            PairTest                    | true
+            airTest                     | false
+            Other, P?ir*                | true
+            io.weir.lab.PairTest        | true
+            io/weir/lab/PairTest.java   | true
+            io.weir.*Test               | false
+            io/weir/**/*Test            | true
+            **/PairTest                 | true
+            PairTest$Inner              | true
+            PairTest$Other              | false
+            PairTest#first              | true
+            PairTest#second             | false
+            PairTest#second+f*          | true
+            Other#second,PairTest       | true
+            !PairTest                   | false
+            !Other                      | true
+            *Test,!PairTest#first       | false
+            """)
+    void names_on_the_command_line_select_classes_and_methods(String names, boolean isSelected) {
+        Selection selection = Selection.parse(names);
+        assertThat(selection.mayInclude("io.weir.lab.PairTest")
+                        && selection.includes("io.weir.lab.PairTest$Inner", "first"))
+                .isEqualTo(isSelected);
+    }
+
+    private Report report() {
+        return new Report(new PrintStream(output, true, StandardCharsets.UTF_8), logs);
+    }
+
+    @Tag("lab")
+    static class Lab {}
+
+    // With the tag "alone", the samples share one worker, which must be replaced after the crash.
+
+    @Tag("alone")
+    static class Crashing {
+        @Test
+        void exits() {
+            System.err.println("output before the crash");
+            Runtime.getRuntime().halt(0);
+        }
+    }
+
+    @Tag("alone")
+    static class Failing {
+        @Test
+        void fails() {
+            throw new AssertionError("wrong value " + new Event(Event.Kind.FINISHED, "quoted").line());
+        }
+
+        @AfterAll
+        static void cleanUp() {
+            throw new IllegalStateException("cleanup failed");
+        }
+    }
+
+    @Tag("alone")
+    static class Passing {
+        @Test
+        void passes() {
+            System.out.print("output without a line break");
+        }
+
+        @Test
+        void is_skipped() {
+            abort("needs a feature");
+        }
+
+        @Test
+        @Tag("slow")
+        void is_excluded_by_tag() {}
+
+        @Test
+        void is_excluded_by_name() {}
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.runner;
+
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
+
+import io.weir.runner.Event.Kind;
+import java.io.BufferedReader;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.platform.commons.util.ExceptionUtils;
+import org.junit.platform.engine.FilterResult;
+import org.junit.platform.engine.TestDescriptor;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.Launcher;
+import org.junit.platform.launcher.PostDiscoveryFilter;
+import org.junit.platform.launcher.TagFilter;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.TestPlan;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+/**
+ * Runs test classes in this JVM, and prints an {@link Event} for each result. The classes are named in the arguments
+ * or, without arguments, on the lines of the standard input. The exit code is 0 if a test passed and none failed.
+ *
+ * <p>The system property {@code weir.tests} holds a {@link Selection}, and {@code weir.excluded} holds the
+ * comma-separated tags to leave out.
+ */
+public final class Worker implements TestExecutionListener {
+
+    private final PrintStream out = System.out; // some tests replace System.out
+    private final Launcher launcher = LauncherFactory.create();
+    private final Selection selection = Selection.parse(System.getProperty("weir.tests", ""));
+    private final String excludedTags = System.getProperty("weir.excluded", "");
+    private final Map<TestIdentifier, Long> startNanos = new HashMap<>();
+    private TestPlan plan;
+    private boolean anyPassed;
+    private boolean anyFailed;
+
+    private Worker() {}
+
+    public static void main(String[] classes) {
+        BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        System.setIn(InputStream.nullInputStream());
+        int exitCode = 1;
+        try {
+            Worker worker = new Worker();
+            (classes.length > 0 ? Stream.of(classes) : input.lines()).forEach(worker::run);
+            exitCode = worker.anyPassed && !worker.anyFailed ? 0 : 1;
+        } catch (RuntimeException | Error fatal) {
+            fatal.printStackTrace();
+        } finally {
+            System.exit(exitCode); // threads that a test has left running must not keep the JVM alive
+        }
+    }
+
+    private void run(String className) {
+        LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request()
+                .selectors(selectClass(className))
+                .filters((PostDiscoveryFilter) test -> FilterResult.includedIf(isSelected(test)));
+        if (!excludedTags.isEmpty()) {
+            request.filters(TagFilter.excludeTags(excludedTags.split(",")));
+        }
+        launcher.execute(request.build(), this);
+        report(Kind.FINISHED, className);
+    }
+
+    private boolean isSelected(TestDescriptor test) {
+        return !(test.getSource().orElse(null) instanceof MethodSource method)
+                || selection.includes(method.getClassName(), method.getMethodName());
+    }
+
+    @Override
+    public void testPlanExecutionStarted(TestPlan started) {
+        plan = started;
+    }
+
+    @Override
+    public void executionStarted(TestIdentifier test) {
+        startNanos.put(test, System.nanoTime());
+    }
+
+    @Override
+    public void executionSkipped(TestIdentifier test, String reason) {
+        report(Kind.SKIPPED, name(test) + ": " + reason);
+    }
+
+    /** Also called for a whole class, which fails if its setup or cleanup throws. */
+    @Override
+    public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+        long elapsedMs = (System.nanoTime() - startNanos.remove(test)) / 1_000_000;
+        switch (result.getStatus()) {
+            case SUCCESSFUL -> {
+                if (test.isTest()) {
+                    report(Kind.PASSED, name(test) + " (" + elapsedMs + " ms)");
+                }
+            }
+            case ABORTED ->
+                executionSkipped(
+                        test, result.getThrowable().map(Throwable::getMessage).orElse("aborted"));
+            case FAILED -> {
+                report(Kind.FAILED, name(test));
+                result.getThrowable()
+                        .map(ExceptionUtils::readStackTrace)
+                        .map(Event::quote)
+                        .ifPresent(out::print);
+            }
+        }
+    }
+
+    /** Returns a name such as "Class > Nested > method()". */
+    private String name(TestIdentifier test) {
+        return plan.getParent(test)
+                        .filter(parent -> parent.getParentId().isPresent()) // the root is the JUnit engine
+                        .map(parent -> name(parent) + " > ")
+                        .orElse("")
+                + test.getDisplayName();
+    }
+
+    private void report(Kind kind, String text) {
+        anyPassed |= kind == Kind.PASSED;
+        anyFailed |= kind == Kind.FAILED;
+        out.println(new Event(kind, text).line());
+    }
+}
