@@ -11,7 +11,9 @@ public final class Addresses {
     public static void write(MemorySegment struct, Field field, IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             field.set(struct, 0, address.low());
-            clear(struct, field, 1);
+            for (int i = 1; i < field.count(); i++) {
+                field.set(struct, i, 0);
+            }
         } else {
             field.set(struct, 0, address.high() >>> 32);
             field.set(struct, 1, address.high());
@@ -45,11 +47,5 @@ public final class Addresses {
 
     public static IpAddress.Family family(int number) {
         return number == Abi.FAMILY_V6 ? IpAddress.Family.V6 : IpAddress.Family.V4;
-    }
-
-    private static void clear(MemorySegment struct, Field field, int from) {
-        for (int i = from; i < field.count(); i++) {
-            field.set(struct, i, 0);
-        }
     }
 }

@@ -18,10 +18,10 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -46,7 +46,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
                 .ifPresentOrElse(
                         entry -> visitor.accept(entry, jiffies.since(Persistence.CHANGED.get(value), now)),
                         () -> expired.add(key(key))));
-        each(expired, (key, struct, value) -> {
+        each(expired, key -> key, (key, struct, value) -> {
             if (map.lookup(struct, value) && entry(key, value, now).isEmpty()) {
                 map.delete(struct);
             }
@@ -56,10 +56,9 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     @Override
     public void merge(List<PersistenceEntry> received) {
         long now = clock.getAsLong();
-        Iterator<PersistenceEntry> entries = received.iterator();
-        each(received.stream().map(PersistenceEntry::key).toList(), (key, struct, value) -> {
-            PersistenceEntry other = entries.next();
-            Optional<PersistenceEntry> own = map.lookup(struct, value) ? entry(key, value, now) : Optional.empty();
+        each(received, PersistenceEntry::key, (other, struct, value) -> {
+            Optional<PersistenceEntry> own =
+                    map.lookup(struct, value) ? entry(other.key(), value, now) : Optional.empty();
             PersistenceEntry merged = own.map(known -> known.merged(other)).orElse(other);
             if (!own.equals(Optional.of(merged))) {
                 put(struct, value, merged, now, own.isPresent() ? Persistence.CHANGED.get(value) : now - LONG_AGO);
@@ -70,35 +69,27 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     @Override
     public void clear(List<PersistenceEntry> cleared) {
         long now = clock.getAsLong();
-        Iterator<PersistenceEntry> entries = cleared.iterator();
-        each(
-                cleared.stream().map(PersistenceEntry::key).toList(),
-                (key, struct, value) -> put(
-                        struct,
-                        value,
-                        new PersistenceEntry(
-                                key,
-                                Optional.empty(),
-                                Duration.ZERO,
-                                entries.next().left()),
-                        now,
-                        now));
+        each(cleared, PersistenceEntry::key, (old, struct, value) -> {
+            PersistenceEntry empty = new PersistenceEntry(old.key(), Optional.empty(), Duration.ZERO, old.left());
+            put(struct, value, empty, now, now);
+        });
     }
 
-    private interface Access {
-        void at(Key key, MemorySegment struct, MemorySegment value);
+    private interface Access<T> {
+        void at(T item, MemorySegment struct, MemorySegment value);
     }
 
-    private static void each(List<Key> keys, Access access) {
+    private static <T> void each(List<T> items, Function<T, Key> keyOf, Access<T> access) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment struct = PersistenceKey.LAYOUT.allocate(arena);
             MemorySegment value = Persistence.LAYOUT.allocate(arena);
-            for (Key key : keys) {
+            for (T item : items) {
+                Key key = keyOf.apply(item);
                 Cidr client = key.client();
                 Addresses.write(struct.fill((byte) 0), PersistenceKey.CLIENT, PersistenceKey.FAMILY, client.address());
                 PersistenceKey.GROUP.set(struct, key.group());
                 PersistenceKey.PREFIX.set(struct, client.prefixLength());
-                access.at(key, struct, value);
+                access.at(item, struct, value);
             }
         }
     }

@@ -20,7 +20,9 @@ final class MapCopy {
 
     private static final int BATCH = 4096;
 
-    private final int cpus = Cpus.possible();
+    /** The number of structs in a value: one for each CPU in a per-CPU map, else 1. */
+    private final int copies;
+
     private final BpfMap from;
     private final BpfMap to;
     private final StructCopy keys;
@@ -30,6 +32,7 @@ final class MapCopy {
     private MapCopy(BpfMap from, BpfMap to, StructCopy keys, StructCopy values) {
         this.from = from;
         this.to = to;
+        this.copies = to.info().perCpu() ? Cpus.possible() : 1;
         this.keys = keys;
         this.values = values;
         this.zeros = MemorySegment.ofArray(new byte[from.valueSize()]);
@@ -123,12 +126,7 @@ final class MapCopy {
                     keys.copy(oldKey, 0, key, 0, 1);
                     value.fill((byte) 0);
                     to.lookup(key, value);
-                    values.copyOnto(
-                            oldValue,
-                            from.cpuStride(),
-                            value,
-                            to.cpuStride(),
-                            to.info().perCpu() ? cpus : 1);
+                    values.copyOnto(oldValue, from.cpuStride(), value, to.cpuStride(), copies);
                     to.update(key, value);
                 }
             });
@@ -164,7 +162,7 @@ final class MapCopy {
 
     private void convert(MemorySegment oldKey, MemorySegment oldValue, MemorySegment key, MemorySegment value) {
         keys.copy(oldKey, 0, key, 0, 1);
-        values.copy(oldValue, from.cpuStride(), value, to.cpuStride(), to.info().perCpu() ? cpus : 1);
+        values.copy(oldValue, from.cpuStride(), value, to.cpuStride(), copies);
     }
 
     private MemorySegment key(MemorySegment all, int index) {

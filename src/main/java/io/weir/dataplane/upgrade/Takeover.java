@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -232,15 +231,13 @@ public final class Takeover implements AutoCloseable {
         if (!sources.isEmpty()) {
             settings.pauseExpiry(now, jiffies);
         }
-        sources.stream()
-                .filter(MapSets.Opened::isOwnAbi)
-                .flatMap(source -> Optional.ofNullable(source.maps().get(MapShape.SETTINGS)).stream())
-                .forEach(map -> pauseExpiry(map, now, jiffies));
-    }
-
-    private static void pauseExpiry(BpfMap settings, long now, Jiffies jiffies) {
-        try (SettingsTable table = new SettingsTable(settings)) {
-            table.pauseExpiry(now, jiffies);
+        for (MapSets.Opened source : sources) {
+            BpfMap map = source.maps().get(MapShape.SETTINGS);
+            if (source.isOwnAbi() && map != null) {
+                try (SettingsTable table = new SettingsTable(map)) {
+                    table.pauseExpiry(now, jiffies);
+                }
+            }
         }
     }
 

@@ -262,7 +262,7 @@ public final class OwnFiles {
         Path directory = directory(path);
         Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(permissions);
         boolean isOurs = Entry.of(directory)
-                .filter(entry -> entry.user() == Trust.OF_THIS_PROCESS.self() && !entry.isSticky())
+                .filter(entry -> isOwn(entry) && !entry.isSticky())
                 .isPresent();
         if (isOurs && !Files.getPosixFilePermissions(directory).equals(wanted)) {
             Files.setPosixFilePermissions(directory, wanted);
