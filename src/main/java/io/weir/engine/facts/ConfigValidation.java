@@ -90,14 +90,13 @@ final class ConfigValidation {
 
     private static void refuseTooManyAddresses(Desired desired, Observed observed) {
         AddressRoom room = AddressRoom.of(desired, Heap.LIMIT);
-        long need = observed.names().entrySet().stream()
-                        .mapToLong(
-                                name -> room.need(name.getKey(), name.getValue().size()))
-                        .sum()
-                + observed.sources().entrySet().stream()
-                        .mapToLong(source -> room.need(
-                                source.getKey(), source.getValue().members().size()))
-                        .sum();
+        long need = 0;
+        for (var name : observed.names().entrySet()) {
+            need += room.need(name.getKey(), name.getValue().size());
+        }
+        for (var source : observed.sources().entrySet()) {
+            need += room.need(source.getKey(), source.getValue().members().size());
+        }
         if (need > room.bytes()) {
             throw new RefusedException(Reason.NO_ROOM, room.shortage(need));
         }

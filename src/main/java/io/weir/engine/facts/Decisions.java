@@ -48,19 +48,14 @@ public final class Decisions {
         }
         List<Decision> decisions = new ArrayList<>();
         for (ProxyTarget target : Conditions.differing(before.circuits(), now.circuits())) {
-            circuit(
-                            target,
-                            before.circuits().getOrDefault(target, Circuit.CLOSED),
-                            now.circuits().getOrDefault(target, Circuit.CLOSED),
-                            after)
-                    .ifPresent(decisions::add);
+            Circuit was = before.circuits().getOrDefault(target, Circuit.CLOSED);
+            Circuit is = now.circuits().getOrDefault(target, Circuit.CLOSED);
+            circuit(target, was, is, after).ifPresent(decisions::add);
         }
         for (ProxyTarget target : Conditions.differing(before.drains(), now.drains())) {
-            drain(
-                            target,
-                            Optional.ofNullable(before.drains().get(target)),
-                            Optional.ofNullable(now.drains().get(target)))
-                    .ifPresent(decisions::add);
+            Optional<Drain> was = Optional.ofNullable(before.drains().get(target));
+            Optional<Drain> is = Optional.ofNullable(now.drains().get(target));
+            drain(target, was, is).ifPresent(decisions::add);
         }
         return decisions;
     }

@@ -52,11 +52,8 @@ final class HealthFold {
                 reports.computeIfPresent(target, (_, report) -> report.checked());
             }
         });
-        return with(
-                state,
-                new CheckResults(own, localFaults, reports),
-                changed.targets().keySet(),
-                now);
+        CheckResults after = new CheckResults(own, localFaults, reports);
+        return with(state, after, changed.targets().keySet(), now);
     }
 
     static State reported(State state, ClusterUpdate update, long now) {
@@ -76,19 +73,15 @@ final class HealthFold {
         if (changed.isEmpty()) {
             return state;
         }
-        Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
-        reports.putAll(changed);
+        Map<ProxyTarget, Report> reports = ConditionCopies.merged(before.reports(), changed);
         return with(state, new CheckResults(before.own(), before.localFaults(), reports), changed.keySet(), now);
     }
 
     /** Discards the peers' health reports, so that only this node's own health checks count. */
     static State withoutReports(State state, long now) {
         CheckResults before = state.checks();
-        return with(
-                state,
-                new CheckResults(before.own(), before.localFaults(), Map.of()),
-                before.reports().keySet(),
-                now);
+        CheckResults after = new CheckResults(before.own(), before.localFaults(), Map.of());
+        return with(state, after, before.reports().keySet(), now);
     }
 
     /**

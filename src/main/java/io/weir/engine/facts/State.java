@@ -206,15 +206,8 @@ public record State(
         Duration step = desired.get().settings().control().health().recoveryStep();
         Conditions upToDate = ConditionCopies.withoutRecovered(conditions, step, now);
         Map<ProxyTarget, Adjustment> current = Adjustment.all(upToDate, checks, desired.get(), now);
-        return new State(
-                desired,
-                overrides,
-                observed,
-                upToDate,
-                current.equals(adjustments) ? adjustments : current,
-                peers,
-                checks,
-                steering);
+        Map<ProxyTarget, Adjustment> next = current.equals(adjustments) ? adjustments : current;
+        return new State(desired, overrides, observed, upToDate, next, peers, checks, steering);
     }
 
     /**

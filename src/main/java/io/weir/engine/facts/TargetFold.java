@@ -55,16 +55,12 @@ final class TargetFold {
         }
         Conditions conditions = sampled(state, samples, now);
         Map<ProxyTarget, Drain> drains = new HashMap<>(conditions.drains());
-        counted.remaining()
-                .forEach((target, remaining) -> drains.computeIfPresent(
-                        target,
-                        (key, drain) -> drain.on(withPeers(state.peers(), target, remaining), now)
-                                .state()));
+        PeerFacts peers = state.peers();
+        counted.remaining().forEach((target, here) -> {
+            var total = new Drain.Event.Counted(here + peers.remaining(target), peers.uncounted(target));
+            drains.computeIfPresent(target, (_, drain) -> drain.on(total, now).state());
+        });
         return conditions.withDrains(drains).withTallies(counted.tallies());
-    }
-
-    private static Drain.Event.Counted withPeers(PeerFacts peers, ProxyTarget target, long here) {
-        return new Drain.Event.Counted(here + peers.remaining(target), peers.uncounted(target));
     }
 
     static Map<String, CircuitBreaker> breakers(Desired desired) {
@@ -75,16 +71,12 @@ final class TargetFold {
     private static Conditions sampled(State state, Map<ProxyTarget, Sample> samples, long now) {
         Map<String, CircuitBreaker> breakers = breakers(state.requireDesired());
         Map<ProxyTarget, Circuit> next = new HashMap<>();
-        samples.forEach((target, sample) -> next.put(
-                target,
-                state.conditions()
-                        .circuits()
-                        .getOrDefault(target, Circuit.CLOSED)
-                        .on(
-                                new Circuit.Event.Counted(sample),
-                                breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT),
-                                now)
-                        .state()));
+        samples.forEach((target, sample) -> {
+            Circuit circuit = state.conditions().circuits().getOrDefault(target, Circuit.CLOSED);
+            CircuitBreaker breaker = breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT);
+            Transition<Circuit> to = circuit.on(new Circuit.Event.Counted(sample), breaker, now);
+            next.put(target, to.state());
+        });
         return with(state.conditions(), next, now);
     }
 

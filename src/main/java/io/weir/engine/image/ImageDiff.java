@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Computes the writes that change the installed map contents into the desired ones. The writes are ordered so that no
@@ -84,7 +84,7 @@ public final class ImageDiff {
         puts(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
         // A group may still have an obsolete Maglev table for IPv4 or IPv6. Remove that table now if a new listener or
         // route is about to use the group. Otherwise new connections could be sent to the table's old targets.
-        removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, this::hasNewUser);
+        emptyGroups(this::hasNewUser);
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
@@ -98,26 +98,20 @@ public final class ImageDiff {
     }
 
     private void removals() {
-        removes(installed.hooks(), image.hooks(), Comparator.naturalOrder(), Write.Detach::new, _ -> true);
-        removes(
-                installed.services(),
-                image.services(),
-                SERVICE_PRECEDENCE.reversed().thenComparing(SERVICES),
-                Write.RemoveService::new,
-                _ -> true);
-        removes(
-                installed.routes(),
-                image.routes(),
-                ROUTE_PRECEDENCE.reversed().thenComparing(ImageDiff::compareEqualRanks),
-                ImageDiff::removal,
-                _ -> true);
+        removed(installed.hooks(), image.hooks()).sorted().forEach(name -> writes.add(new Write.Detach(name)));
+        removed(installed.services(), image.services())
+                .sorted(SERVICE_PRECEDENCE.reversed().thenComparing(SERVICES))
+                .forEach(key -> writes.add(new Write.RemoveService(key)));
+        removed(installed.routes(), image.routes())
+                .sorted(ROUTE_PRECEDENCE.reversed().thenComparing(ImageDiff::compareEqualRanks))
+                .forEach(match -> writes.add(removal(match)));
         new TreeMap<>(SharedMap.without(installed.ports(), image.ports())).forEach((port, before) -> {
             int bits = image.ports().getOrDefault(port, 0);
             if ((before & ~bits) != 0) {
                 writes.add(new Write.PutPort(port, bits));
             }
         });
-        removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> !hasNewUser(key));
+        emptyGroups(key -> !hasNewUser(key));
         new TreeMap<>(SharedMap.without(installed.targets(), image.targets())).forEach((index, endpoint) -> {
             if (!image.targets().containsKey(index)) {
                 writes.add(new Write.RemoveTarget(index, endpoint));
@@ -190,20 +184,14 @@ public final class ImageDiff {
         };
     }
 
-    private static Write emptied(GroupKey key) {
-        return new Write.PutGroup(key, Slice.EMPTY);
+    private void emptyGroups(Predicate<GroupKey> which) {
+        removed(installed.groups(), image.groups())
+                .filter(which)
+                .sorted(GROUPS)
+                .forEach(key -> writes.add(new Write.PutGroup(key, Slice.EMPTY)));
     }
 
-    private <K, V> void removes(
-            Map<K, V> before,
-            Map<K, V> after,
-            Comparator<? super K> order,
-            Function<K, Write> write,
-            Predicate<K> which) {
-        SharedMap.without(before, after).keySet().stream()
-                .filter(key -> !after.containsKey(key) && which.test(key))
-                .sorted(order)
-                .map(write)
-                .forEach(writes::add);
+    private static <K, V> Stream<K> removed(Map<K, V> before, Map<K, V> after) {
+        return SharedMap.without(before, after).keySet().stream().filter(key -> !after.containsKey(key));
     }
 }

@@ -151,12 +151,9 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             boolean isEmptyList =
                     state.observed().sources().containsKey(target.destination().text());
             Candidate unresolved = configured.candidate().excluded(isEmptyList ? NONE_LISTED : Exclusion.UNRESOLVED);
-            places.add(new Place(
-                    target,
-                    Optional.empty(),
-                    Adjustment.NONE,
-                    new Backups.Member(
-                            unresolved, UnhealthyOrigin.NONE, configured.isBackup(), configured.position())));
+            var member =
+                    new Backups.Member(unresolved, UnhealthyOrigin.NONE, configured.isBackup(), configured.position());
+            places.add(new Place(target, Optional.empty(), Adjustment.NONE, member));
         }
         for (Endpoint endpoint : server.endpoints()) {
             Adjustment adjustment = state.adjustment(new ProxyTarget(proxy.name(), endpoint));
@@ -170,15 +167,9 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 // already enforces this for configured targets, but it cannot see discovered targets.
                 candidate = candidate.excluded(OTHER_PORT);
             }
-            places.add(new Place(
-                    target,
-                    Optional.of(endpoint),
-                    adjustment,
-                    new Backups.Member(
-                            adjustment.applied(candidate),
-                            adjustment.doubt(),
-                            configured.isBackup(),
-                            configured.position())));
+            var member = new Backups.Member(
+                    adjustment.applied(candidate), adjustment.doubt(), configured.isBackup(), configured.position());
+            places.add(new Place(target, Optional.of(endpoint), adjustment, member));
         }
     }
 

@@ -77,10 +77,7 @@ public final class SnapshotBuilder {
 
     private static HookStatus hook(
             String name, Set<Purpose> purposes, State state, HookOutcome outcome, Retirements retirements) {
-        int index = state.links()
-                .flatMap(links -> Optional.ofNullable(links.get(name)))
-                .map(Event.Link::index)
-                .orElse(0);
+        int index = Hooks.link(state, name).map(Event.Link::index).orElse(0);
         if (index == 0) {
             Optional<Dataplane.Attachment> renamed =
                     Optional.ofNullable(outcome.attached().get(name));
@@ -101,13 +98,10 @@ public final class SnapshotBuilder {
             return new HookStatus(name, purposes, index, Optional.empty(), failure);
         }
         Dataplane.Attachment attachment = outcome.attached().get(name);
-        return attachment == null
-                ? new HookStatus(name, purposes, index, Optional.empty(), "not attached yet")
-                : new HookStatus(
-                        name,
-                        purposes,
-                        index,
-                        Optional.of(attachment.mode()),
-                        retirements.since().containsKey(index) ? RETIRING : attachment.why());
+        if (attachment == null) {
+            return new HookStatus(name, purposes, index, Optional.empty(), "not attached yet");
+        }
+        String why = retirements.since().containsKey(index) ? RETIRING : attachment.why();
+        return new HookStatus(name, purposes, index, Optional.of(attachment.mode()), why);
     }
 }
