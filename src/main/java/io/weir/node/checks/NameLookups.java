@@ -69,8 +69,7 @@ final class NameLookups implements AutoCloseable {
                 .flatMap(route -> route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of())
                 .distinct()
                 .collect(Collectors.toMap(host -> host, _ -> List.of())));
-        Map<String, Duration> hosts =
-                refreshIntervals(desired.proxies().stream().flatMap(proxy -> proxy.names()));
+        Map<String, Duration> hosts = refreshIntervals(desired);
         watch.setNames(hosts);
         Set<String> required =
                 desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toSet());
@@ -118,9 +117,8 @@ final class NameLookups implements AutoCloseable {
      * Its current addresses are only saved in the cache file.
      */
     void update(List<ProxyStatus> proxies, Settings settings) {
-        Map<String, Duration> hosts = refreshIntervals(
-                proxies.stream().flatMap(status -> status.proxy().names()));
         Desired desired = new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings);
+        Map<String, Duration> hosts = refreshIntervals(desired);
         discovery.configure(desired);
         watch.setRoom(hosts.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
         watch.setNames(hosts);
@@ -136,8 +134,10 @@ final class NameLookups implements AutoCloseable {
     }
 
     /** The refresh interval of each name. If several targets share a name, the shortest of their intervals applies. */
-    private static Map<String, Duration> refreshIntervals(Stream<Destination.Named> names) {
-        return names.filter(name -> TargetSource.of(name).isEmpty())
+    private static Map<String, Duration> refreshIntervals(Desired desired) {
+        return desired.proxies().stream()
+                .flatMap(Proxy::names)
+                .filter(name -> TargetSource.of(name).isEmpty())
                 .collect(Collectors.toMap(
                         Destination.Named::host,
                         Destination.Named::refresh,

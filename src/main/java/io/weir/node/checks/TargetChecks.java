@@ -155,25 +155,24 @@ final class TargetChecks implements AutoCloseable {
         Map<ProxyTarget, Probe> probes =
                 // Keep the insertion order, so that the targets of one group are checked at about the same time.
                 new LinkedHashMap<>();
-        for (ProxyStatus proxy : proxies) {
-            if (proxy.proxy().isChecked(settings)) {
-                proxy.allTargets()
-                        .forEach(target -> target.endpoint()
-                                .ifPresent(endpoint -> probes.putIfAbsent(
-                                        new ProxyTarget(proxy.proxy().name(), endpoint),
-                                        Probe.of(
-                                                        target.target(),
-                                                        endpoint,
-                                                        proxy.proxy().healthDefaults(settings))
-                                                .behind(proxy.proxy()))));
-                proxy.proxy()
-                        .names()
-                        .forEach(source -> observed.listing(source).members().stream()
-                                .filter(member -> member.host().isPresent())
-                                .forEach(member -> probes.computeIfPresent(
-                                        new ProxyTarget(proxy.proxy().name(), member.endpoint()),
-                                        (_, probe) -> probe.orName(member.host().orElseThrow()))));
+        for (ProxyStatus status : proxies) {
+            Proxy proxy = status.proxy();
+            if (!proxy.isChecked(settings)) {
+                continue;
             }
+            HealthCheck defaults = proxy.healthDefaults(settings);
+            status.allTargets()
+                    .forEach(target -> target.endpoint()
+                            .ifPresent(endpoint -> probes.putIfAbsent(
+                                    new ProxyTarget(proxy.name(), endpoint),
+                                    Probe.of(target.target(), endpoint, defaults)
+                                            .behind(proxy))));
+            proxy.names()
+                    .flatMap(source -> observed.listing(source).members().stream())
+                    .filter(member -> member.host().isPresent())
+                    .forEach(member -> probes.computeIfPresent(
+                            new ProxyTarget(proxy.name(), member.endpoint()),
+                            (_, probe) -> probe.orName(member.host().orElseThrow())));
         }
         return probes;
     }

@@ -248,13 +248,13 @@ public final class Discovery implements AutoCloseable {
     /** Stops watching the sources that are no longer configured, and begins the reads that are due. */
     private synchronized List<CompletableFuture<Reading>> beginReading() {
         long now = clock.getAsLong();
-        configured
-                .sources()
-                .forEach((text, refresh) -> Optional.ofNullable(watched.get(text))
-                        .ifPresent(source -> {
-                            source.neededAt = now;
-                            source.refresh = refresh;
-                        }));
+        configured.sources().forEach((text, refresh) -> {
+            WatchedSource source = watched.get(text);
+            if (source != null) {
+                source.neededAt = now;
+                source.refresh = refresh;
+            }
+        });
         watched.values().removeIf(source -> now - source.neededAt > UNUSED.toMillis());
         watched.values().forEach(source -> source.beginReading(now, false));
         return runningReads(watched.values());

@@ -70,10 +70,6 @@ public final class HostObstacles {
     }
 
     /** Warns if clients can bypass Weir, if some clients cannot be served, or if a failover would break connections. */
-    private List<Finding> risks() {
-        return risks(HeldVips::moving);
-    }
-
     private List<Finding> risks(Supplier<Optional<Set<IpAddress>>> moving) {
         findPaths(_ -> true);
         List<Finding> exposed = settings.guards().protectTargets()
@@ -100,7 +96,7 @@ public final class HostObstacles {
     /** Finds host settings that would block or endanger this configuration's traffic. Does not resolve host names. */
     public static List<Finding> beforeStart(Desired desired) {
         HostObstacles check = fixed(desired);
-        return concat(check.obstacles(handlesReplies(desired)), check.risks());
+        return concat(check.obstacles(handlesReplies(desired)), check.risks(HeldVips::moving));
     }
 
     /** Finds firewall and ARP settings that block traffic. Does not report addresses that are not assigned yet. */
@@ -151,7 +147,7 @@ public final class HostObstacles {
     public static List<String> atStart(Snapshot snapshot) {
         return describe(() -> {
             HostObstacles check = running(snapshot);
-            return concat(check.obstacles(attached(snapshot)::contains), check.risks());
+            return concat(check.obstacles(attached(snapshot)::contains), check.risks(HeldVips::moving));
         });
     }
 

@@ -43,7 +43,7 @@ public final class SourceUses {
                     .flatMap(status -> of(
                             status.proxy(),
                             snapshot.settings().orElseThrow(),
-                            status.endpoints().distinct().toList(),
+                            status.endpoints().toList(),
                             host,
                             routes::toLocalOrRemote)
                             .stream())

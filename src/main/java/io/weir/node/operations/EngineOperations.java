@@ -68,7 +68,7 @@ public class EngineOperations implements Operations {
      * @throws RefusedException if the configuration conflicts with the current state
      */
     public Desired trial(Desired desired) {
-        return outcome(resolve(desired.proxies().stream().flatMap(Proxy::hosts)), new Event.Replace(desired));
+        return outcome(resolve(names(desired)), new Event.Replace(desired));
     }
 
     /** Changes one weight atomically, so that a concurrent change of the same group is not lost. */
@@ -83,10 +83,7 @@ public class EngineOperations implements Operations {
 
     /** Dry-runs a configuration like {@link #trial(Desired)}, but leaves host names unresolved instead of using DNS. */
     public Desired trialWithoutDns(Desired desired) {
-        return outcome(
-                withoutAddresses(
-                        desired.proxies().stream().flatMap(Proxy::hosts).collect(Collectors.toSet())),
-                new Event.Replace(desired));
+        return outcome(withoutAddresses(names(desired).collect(Collectors.toSet())), new Event.Replace(desired));
     }
 
     private Event.NamesResolved withoutAddresses(Set<String> hosts) {
@@ -118,13 +115,13 @@ public class EngineOperations implements Operations {
 
     @Override
     public void apply(Desired desired) {
-        resolve(desired.proxies().stream().flatMap(Proxy::hosts));
+        resolve(names(desired));
         commands.execute(new Event.Apply(desired));
     }
 
     @Override
     public void replace(Desired desired) {
-        resolve(desired.proxies().stream().flatMap(Proxy::hosts));
+        resolve(names(desired));
         commands.execute(new Event.Replace(desired));
     }
 
@@ -361,6 +358,10 @@ public class EngineOperations implements Operations {
             engine.tell(names);
         }
         return names;
+    }
+
+    private static Stream<String> names(Desired desired) {
+        return desired.proxies().stream().flatMap(Proxy::hosts);
     }
 
     private static Stream<String> names(Group group) {

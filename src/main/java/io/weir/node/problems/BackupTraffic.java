@@ -3,6 +3,7 @@ package io.weir.node.problems;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.IpAddress;
+import io.weir.model.Listen;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
 import io.weir.model.Settings;
@@ -87,12 +88,10 @@ public final class BackupTraffic {
         Map<Integer, IpAddress> foreign = new HashMap<>();
         if (masters < roles.size()) {
             for (ProxyStatus status : snapshot.proxies()) {
-                status.proxy()
-                        .listen()
-                        .address()
-                        .filter(vip ->
-                                status.proxy().listen().addresses().stream().noneMatch(host::has)
-                                        && (masters == 0 || host.isOnLink(vip)))
+                Listen listen = status.proxy().listen();
+                listen.address()
+                        .filter(_ -> listen.addresses().stream().noneMatch(host::has))
+                        .filter(vip -> masters == 0 || host.isOnLink(vip))
                         .ifPresent(vip -> foreign.put(status.number(), vip));
             }
         }

@@ -122,9 +122,8 @@ public final class FailingProxies {
         connections.forEach((place, count) -> totals.merge(place.proxy(), count.opened(), Long::sum));
         for (int proxy : proxies) {
             long opened = totals.getOrDefault(proxy, 0L);
-            if (byProxy.computeIfAbsent(proxy, _ -> new Progress(opened, now, now))
-                            .opened()
-                    != opened) {
+            Progress known = byProxy.computeIfAbsent(proxy, _ -> new Progress(opened, now, now));
+            if (known.opened() != opened) {
                 byProxy.put(proxy, new Progress(opened, now, now.plus(AFTER_SUCCESS)));
             }
         }

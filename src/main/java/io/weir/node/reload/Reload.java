@@ -232,9 +232,7 @@ public final class Reload {
     }
 
     static String summary(List<Change> changes) {
-        return changes.isEmpty()
-                ? "nothing has changed"
-                : changes.size() + (changes.size() == 1 ? " change" : " changes");
+        return changes.isEmpty() ? "nothing has changed" : Plural.of(changes.size(), "change");
     }
 
     private static List<String> lines(List<Change> changes) {

@@ -80,17 +80,8 @@ final class InheritedWeights {
                     }
                     case CheckResult.Passed _ -> {
                         state.inherited().add(target);
-                        state.drains()
-                                .put(
-                                        target,
-                                        Drain.start(
-                                                new Drain.Event.Start(
-                                                        desired.settings()
-                                                                .control()
-                                                                .drains()
-                                                                .timeout(),
-                                                        0),
-                                                now));
+                        Duration timeout = desired.settings().control().drains().timeout();
+                        state.drains().put(target, Drain.start(new Drain.Event.Start(timeout, 0), now));
                         LOG.warn(
                                 "target {} got no connections from the earlier version, which did not record the reason. It stays drained on this node: 'weir undrain {}' gives it its weight back",
                                 target,
