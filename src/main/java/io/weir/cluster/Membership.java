@@ -181,7 +181,7 @@ public final class Membership implements AutoCloseable {
     }
 
     public Subscription<MembershipEvent> subscribe(int capacity) {
-        return changes.subscribe(capacity);
+        return changes.events.subscribe(capacity);
     }
 
     /** Gossips at most 32 KiB to all nodes. The message may arrive twice, out of order or not at all. */
@@ -194,7 +194,7 @@ public final class Membership implements AutoCloseable {
 
     /** Subscribes to received gossip. Messages are queued, so that a slow subscriber cannot delay ping replies. */
     public Subscription<byte[]> subscribeToGossip(int capacity) {
-        return changes.subscribeToGossip(capacity);
+        return changes.gossips.subscribe(capacity);
     }
 
     /** Queues a frame of shared target state for a peer. Returns false for a non-member or a full queue. */

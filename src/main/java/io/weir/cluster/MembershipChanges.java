@@ -6,7 +6,6 @@ import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.model.Feed;
 import io.weir.model.NodeId;
-import io.weir.model.Subscription;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -21,8 +20,8 @@ final class MembershipChanges implements Swim.Listener {
     private final Links links;
     private final FlowLinks flows;
     private final MembershipLog log;
-    private final Feed<MembershipEvent> events = new Feed<>();
-    private final Feed<byte[]> gossips = new Feed<>();
+    final Feed<MembershipEvent> events = new Feed<>();
+    final Feed<byte[]> gossips = new Feed<>();
 
     /** @param present supplies the ids of all alive or suspected members, including this node */
     MembershipChanges(Roster peers, Supplier<Set<NodeId>> present, Links links, FlowLinks flows, MembershipLog log) {
@@ -31,14 +30,6 @@ final class MembershipChanges implements Swim.Listener {
         this.links = links;
         this.flows = flows;
         this.log = log;
-    }
-
-    Subscription<MembershipEvent> subscribe(int capacity) {
-        return events.subscribe(capacity);
-    }
-
-    Subscription<byte[]> subscribeToGossip(int capacity) {
-        return gossips.subscribe(capacity);
     }
 
     @Override
