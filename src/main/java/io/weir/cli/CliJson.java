@@ -38,8 +38,8 @@ public final class CliJson {
     }
 
     /** Parses a large response without building its JSON tree. */
-    public interface BodyReader {
-        void read(byte[] body) throws IOException;
+    public interface BodyReader<T> {
+        T read(byte[] body) throws IOException;
     }
 
     private CliJson() {}

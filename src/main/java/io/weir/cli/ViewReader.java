@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -159,15 +158,20 @@ public final class ViewReader {
         return view.cast(recordReader(view).parse(parser));
     }
 
-    /** Reads each element of a JSON array with {@link #parse}, and passes it to the visitor. */
-    public static <T extends Record> void forEach(JsonParser parser, Class<T> view, Consumer<T> visitor)
+    /** Reads each element of a JSON array with {@link #parse}, and returns the wanted ones. */
+    public static <T extends Record> List<T> parseList(JsonParser parser, Class<T> view, Predicate<T> wanted)
             throws IOException {
         if (!parser.isExpectedStartArrayToken()) {
             throw new JsonParseException(parser, "expected an array");
         }
+        List<T> found = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-            visitor.accept(parse(parser, view));
+            T element = parse(parser, view);
+            if (wanted.test(element)) {
+                found.add(element);
+            }
         }
+        return found;
     }
 
     public static <T extends Record> List<T> list(JsonNode array, Class<T> view) {

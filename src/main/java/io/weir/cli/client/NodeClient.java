@@ -141,13 +141,13 @@ public final class NodeClient {
             return NodeClient.this.json(join(response));
         }
 
-        public void read(CliJson.BodyReader reader) {
+        public <T> T read(CliJson.BodyReader<T> reader) {
             Response whole = join(response);
             if (whole.status() >= 400) {
                 throw refusal(whole);
             }
             try {
-                reader.read(whole.body());
+                return reader.read(whole.body());
             } catch (IOException notJson) {
                 throw notWeir("HTTP " + whole.status() + " without JSON");
             }

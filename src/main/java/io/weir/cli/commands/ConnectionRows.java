@@ -92,8 +92,7 @@ final class ConnectionRows {
         if (printer.isJson()) {
             return printer.printJson(page.json().path("connections"));
         }
-        List<ConnectionView> rows = new ArrayList<>();
-        page.read(body -> rows.addAll(ConnectionParser.page(body)));
+        List<ConnectionView> rows = page.read(ConnectionParser::page);
         // Print a compact page in parts, so that the column widths do not depend on the path that the node supports.
         // An empty page still prints the heading.
         int start = 0;

@@ -20,7 +20,6 @@ import io.weir.cli.client.NodeClient;
 import io.weir.engine.DrainStatus;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -42,13 +41,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
     }
 
     private static List<DrainView> uncancelledDrains(JsonParser parser) throws IOException {
-        List<DrainView> found = new ArrayList<>();
-        ViewReader.forEach(parser, DrainView.class, drain -> {
-            if (drain.status() != DrainStatus.State.CANCELLED) {
-                found.add(drain);
-            }
-        });
-        return found;
+        return ViewReader.parseList(parser, DrainView.class, drain -> drain.status() != DrainStatus.State.CANCELLED);
     }
 
     /** Returns a note if the node uses VRRP but is not a master. The note explains why the node has no traffic. */

@@ -69,12 +69,7 @@ final class PoolSummary {
     }
 
     private static List<CircuitView> unclosedCircuits(JsonParser parser) throws IOException {
-        List<CircuitView> found = new ArrayList<>();
-        ViewReader.forEach(parser, CircuitView.class, circuit -> {
-            if (circuit.state() != CircuitStatus.State.CLOSED) {
-                found.add(circuit);
-            }
-        });
-        return found;
+        return ViewReader.parseList(
+                parser, CircuitView.class, circuit -> circuit.state() != CircuitStatus.State.CLOSED);
     }
 }

@@ -83,10 +83,9 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
     /** Parses the response of {@code GET health}. This is far cheaper than {@link #json} for many targets. */
     public static List<TargetRow> parse(JsonParser health) throws IOException {
         List<TargetRow> rows = new ArrayList<>();
-        ViewReader.forEach(
-                health,
-                ProxyHealth.class,
-                proxy -> proxy.targets().forEach(target -> rows.add(new TargetRow(proxy.proxyName(), target))));
+        for (ProxyHealth proxy : ViewReader.parseList(health, ProxyHealth.class, _ -> true)) {
+            proxy.targets().forEach(target -> rows.add(new TargetRow(proxy.proxyName(), target)));
+        }
         return rows;
     }
 
