@@ -352,10 +352,9 @@ final class SetupCommand extends Subcommand {
     }
 
     private String name() {
-        if (!name.matches("[A-Za-z0-9._-]{1,60}")) {
-            throw CommandFailure.usage(
-                    "--name: '" + name + "' is not a valid name; write 1 to 60 of A-Z a-z 0-9 . _ -");
-        }
+        refuseIf(
+                !name.matches("[A-Za-z0-9._-]{1,60}"),
+                "--name: '" + name + "' is not a valid name; write 1 to 60 of A-Z a-z 0-9 . _ -");
         return name;
     }
 

@@ -8,7 +8,6 @@ import io.weir.config.importer.Dialect;
 import io.weir.config.setup.Setup;
 import io.weir.config.setup.SourceWarnings;
 import io.weir.model.Desired;
-import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
@@ -153,18 +152,13 @@ public final class SetupFiles {
         try {
             trial = Files.createTempFile("weir", ".edn");
             Files.writeString(trial, configuration.text());
-            List<String> errors = problems(services, trial);
+            List<String> errors = new ArrayList<>(problems(services, trial));
             if (!errors.isEmpty()) {
                 String name = trial.toString();
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        Stream.concat(
-                                        Stream.of("nothing was written, because the configuration is invalid:"),
-                                        errors.stream()
-                                                .map(line -> line.replace(
-                                                        name,
-                                                        configuration.path().toString())))
-                                .toList());
+                errors.replaceAll(
+                        line -> line.replace(name, configuration.path().toString()));
+                errors.addFirst("nothing was written, because the configuration is invalid:");
+                throw new CommandFailure(ExitCode.USAGE, errors);
             }
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.FAILED, "cannot write a temporary file: " + e.getMessage(), e);
@@ -192,29 +186,28 @@ public final class SetupFiles {
      */
     private Stream<String> sourcesOfBackends(Desired desired) {
         return desired.proxies().stream()
-                .filter(_ -> replacedProgram.isPresent() && keys.isEmpty())
-                .flatMap(Proxy::targets)
-                .flatMap(target -> target.destination() instanceof Destination.Fixed(Endpoint endpoint)
-                        ? Stream.of(endpoint.address())
-                        : Stream.empty())
+                .filter(_ -> servesImportedFile())
+                .flatMap(Proxy::fixedEndpoints)
+                .map(Endpoint::address)
                 .filter(desired.settings().sourceAddresses()::contains)
                 .distinct()
                 .map(address -> "--source-address: " + address + " belongs to a backend: name a free address");
     }
 
+    /** False if {@code keys} is present: this host then joins a cluster, whose configuration may differ. */
+    private boolean servesImportedFile() {
+        return replacedProgram.isPresent() && keys.isEmpty();
+    }
+
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // If "keys" is present, this host is joining a cluster. It will run the cluster's configuration, which may
-        // differ from this file, so skip the check.
-        if (replacedProgram.isPresent() && keys.isEmpty()) {
+        if (servesImportedFile()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }
         warnings.addAll(SourceWarnings.outsideSubnet(desired, services.network()));
         List<IpAddress> defaultSources = desired.settings().sourceAddresses();
         for (Proxy proxy : desired.proxies()) {
-            if (replacedProgram.isPresent()
-                    && keys.isEmpty()
-                    && !proxy.sourceAddresses(desired.settings()).containsAll(defaultSources)) {
+            if (servesImportedFile() && !proxy.sourceAddresses(desired.settings()).containsAll(defaultSources)) {
                 warnings.add("warning: --source-address does not apply to " + proxy.name()
                         + (proxy.translatesSource()
                                 ? ", which has its own :source-addresses: remove them from "

@@ -47,14 +47,14 @@ public final class SetupUndo {
                     "nothing to undo, because " + record.file() + " does not exist."
                             + " Earlier versions of weir setup kept only copies that end with .old: restore those by hand");
         }
-        record.copies()
-                .forEach((file, copy) -> copy.filter(kept -> !Files.exists(kept))
-                        .ifPresent(kept -> {
-                            throw new CommandFailure(
-                                    ExitCode.FAILED,
-                                    "nothing was changed, because " + kept + " is missing: put the earlier " + file
-                                            + " there, or remove its line from " + record.file());
-                        }));
+        record.copies().forEach((file, copy) -> {
+            if (copy.isPresent() && !Files.exists(copy.get())) {
+                throw new CommandFailure(
+                        ExitCode.FAILED,
+                        "nothing was changed, because " + copy.get() + " is missing: put the earlier " + file
+                                + " there, or remove its line from " + record.file());
+            }
+        });
         this.staleState = findStaleState();
         planCommands();
     }
@@ -65,10 +65,8 @@ public final class SetupUndo {
      */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");
-        Optional<Desired> restored = record.copies()
-                .getOrDefault(file, Optional.of(file))
-                .map(this::load)
-                .orElseGet(() -> Optional.of(new Desired(List.of(), Settings.DEFAULT)));
+        Optional<Desired> restored =
+                original(file).map(this::load).orElseGet(() -> Optional.of(new Desired(List.of(), Settings.DEFAULT)));
         StateFiles files = services.stateFiles(
                 load(file).map(Desired::settings).orElse(Settings.DEFAULT).pinPath());
         List<Path> stale = new ArrayList<>();
@@ -105,7 +103,7 @@ public final class SetupUndo {
                 .filter(daemon -> record.copies().containsKey(fileOf(daemon)))
                 .toList();
         daemons.forEach(daemon -> before.add(List.of("systemctl", "stop", daemon)));
-        if (record.program().isPresent() || !hasCopy(etc.resolve("weir/weir.edn"))) {
+        if (record.program().isPresent() || original(etc.resolve("weir/weir.edn")).isEmpty()) {
             before.add(List.of("systemctl", "disable", "--now", "weir"));
             before.add(List.of("weir", "detach", "--force"));
         } else {
@@ -113,10 +111,7 @@ public final class SetupUndo {
             after.add(List.of("systemctl", "restart", "weir"));
         }
         Path addresses = AddressFile.in(etc);
-        List<String> kept = record.copies()
-                .getOrDefault(addresses, Optional.of(addresses))
-                .map(AddressFile::read)
-                .orElse(List.of());
+        List<String> kept = original(addresses).map(AddressFile::read).orElse(List.of());
         // Use "ip address flush", because "ip address delete" would fail for an address that was never added.
         AddressFile.read(addresses).stream()
                 .filter(address -> !kept.contains(address))
@@ -127,7 +122,7 @@ public final class SetupUndo {
         }
         record.program().ifPresent(program -> after.add(List.of("systemctl", "enable", "--now", program)));
         daemons.stream()
-                .filter(daemon -> hasCopy(fileOf(daemon)))
+                .filter(daemon -> original(fileOf(daemon)).isPresent())
                 .forEach(daemon -> after.add(List.of("systemctl", "start", daemon)));
     }
 
@@ -135,9 +130,9 @@ public final class SetupUndo {
         return daemon.equals("bird") ? SetupHost.birdFile(etc) : etc.resolve("keepalived/keepalived.conf");
     }
 
-    /** Returns false only for a file that setup has created. Such a file has no backup, so the undo removes it. */
-    private boolean hasCopy(Path file) {
-        return record.copies().getOrDefault(file, Optional.of(file)).isPresent();
+    /** Returns the file's backup, or the file itself if setup did not change it. Empty if setup created the file. */
+    private Optional<Path> original(Path file) {
+        return record.copies().getOrDefault(file, Optional.of(file));
     }
 
     public List<String> plan() {

@@ -29,6 +29,7 @@ public final class Switchover {
     private final Path etc;
     private final Network network;
     private final Optional<VrrpFile> vrrp;
+    private final List<IpAddress> vrrpAddresses;
 
     /** @throws CommandFailure if this host's keepalived.conf cannot be read */
     public Switchover(CommandServices services, Import imported, Path etc) {
@@ -37,6 +38,7 @@ public final class Switchover {
         } catch (Import.UnreadableException unreadable) {
             throw new CommandFailure(ExitCode.USAGE, unreadable.problems());
         }
+        this.vrrpAddresses = vrrp.map(VrrpFile::addresses).orElse(List.of());
         this.imported = imported;
         this.etc = etc;
         this.network = services.network();
@@ -77,19 +79,17 @@ public final class Switchover {
     public List<String> checkSources(List<IpAddress> sources, Optional<IpAddress> peer) {
         sources.forEach(source -> requireMovable(source, peer));
         List<IpAddress> taken = sources.stream()
-                .filter(source ->
-                        vrrp.filter(file -> file.addresses().contains(source)).isEmpty())
+                .filter(source -> !vrrpAddresses.contains(source))
                 .filter(network::isTaken)
                 .toList();
+        int port = Cluster.DEFAULT.bindPort();
         // Refuse a source address that another host already has, unless the peer already runs Weir. Source addresses
         // move with the VIPs, so such a peer may rightly have the address as the current VRRP master.
         if (!taken.isEmpty()
-                && peer.filter(other ->
-                                network.accepts(new Endpoint(other, Optional.empty(), Cluster.DEFAULT.bindPort())))
-                        .isEmpty()) {
+                && !(peer.isPresent() && network.accepts(new Endpoint(peer.get(), Optional.empty(), port)))) {
             throw CommandFailure.usage("--source-address: another host already has " + taken.getFirst()
                     + ": name a free address. If the peer already uses the address as Weir's source address, make TCP port "
-                    + Cluster.DEFAULT.bindPort() + " of the --peer reachable");
+                    + port + " of the --peer reachable");
         }
         return taken.stream().map(SourceWarnings::taken).toList();
     }
@@ -137,14 +137,11 @@ public final class Switchover {
      * <p>A single host without keepalived has no failover, so it may use any of its own addresses.
      */
     private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
-        if (vrrp.map(file -> file.addresses().contains(source))
-                .orElseGet(() -> peer.isEmpty() && network.holds(source))) {
+        if (vrrpAddresses.contains(source) || (vrrp.isEmpty() && peer.isEmpty() && network.holds(source))) {
             return;
         }
         CommandFailure.refuseIf(
-                vrrp.filter(file -> !file.addresses().isEmpty())
-                        .flatMap(VrrpFile::notifyFifo)
-                        .isEmpty(),
+                vrrpAddresses.isEmpty() || vrrp.flatMap(VrrpFile::notifyFifo).isEmpty(),
                 "--source-address: nothing would add " + source
                         + " to this host: add it to a virtual_ipaddress block in keepalived.conf first");
         List<Network.Held> subnets = network.addresses().stream()
@@ -165,11 +162,10 @@ public final class Switchover {
      * address on the peer too, so both hosts would have it.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
-        List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());
-        Optional<IpAddress> inCluster = network.addressTowards(peer, moving);
+        Optional<IpAddress> inCluster = network.addressTowards(peer, vrrpAddresses);
         return network.addresses().stream()
                 .map(Network.Held::address)
-                .filter(address -> !moving.contains(address) && !inCluster.equals(Optional.of(address)))
+                .filter(address -> !vrrpAddresses.contains(address) && !inCluster.equals(Optional.of(address)))
                 .toList();
     }
 
@@ -185,12 +181,10 @@ public final class Switchover {
 
     /** Lists both this host and its peer as cluster seeds, because the peer later gets a copy of this configuration. */
     private String seeds(IpAddress peer) {
-        Optional<IpAddress> own =
-                network.addressTowards(peer, vrrp.map(VrrpFile::addresses).orElse(List.of()));
-        if (network.holds(peer)) {
-            throw CommandFailure.usage(
-                    peer + " is an address of this host: --peer is the other load balancer's own address");
-        }
+        Optional<IpAddress> own = network.addressTowards(peer, vrrpAddresses);
+        CommandFailure.refuseIf(
+                network.holds(peer),
+                peer + " is an address of this host: --peer is the other load balancer's own address");
         return Stream.concat(own.stream(), Stream.of(peer))
                 .sorted()
                 .map(node -> "\"%s:%d\"".formatted(node.beforePort(), Cluster.DEFAULT.bindPort()))

@@ -144,9 +144,7 @@ record InterfacePlacement(
     private static Optional<Held> routedByHook(IpAddress source, SetupRequest request, Network network) {
         return request.cloud()
                 .addressHook()
-                .flatMap(_ -> network.addresses().stream()
-                        .filter(held -> held.address().equals(source))
-                        .findFirst()
+                .flatMap(_ -> network.find(source)
                         .or(() -> network.interfaceTo(source).map(name -> new Held(name, source, Cidr.of(source)))));
     }
 
@@ -172,11 +170,7 @@ record InterfacePlacement(
 
     /** Returns the interface towards a backend. For a backend on this host, that is the interface with its address. */
     private static Optional<String> interfaceOf(Endpoint target, Network network) {
-        return network.addresses().stream()
-                .filter(held -> held.address().equals(target.address()))
-                .map(Held::interfaceName)
-                .findFirst()
-                .or(() -> network.interfaceTo(target));
+        return network.find(target.address()).map(Held::interfaceName).or(() -> network.interfaceTo(target));
     }
 
     private static void requireHostAddress(IpAddress address, Network network, Part part) {
@@ -240,9 +234,7 @@ record InterfacePlacement(
     /** Finds the interface on which a VIP's clients arrive. Tries the local subnets first, and then a route lookup. */
     private static String clients(IpAddress vip, Network network) {
         return network.subnetOf(vip)
-                .or(() -> network.addresses().stream()
-                        .filter(held -> held.address().equals(vip))
-                        .findFirst())
+                .or(() -> network.find(vip))
                 .map(Held::interfaceName)
                 .or(() -> network.interfaceTo(vip))
                 .orElseThrow(() -> new SetupException(

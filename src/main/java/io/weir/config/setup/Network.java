@@ -57,8 +57,14 @@ public interface Network {
                         .isPresent();
     }
 
+    default Optional<Held> find(IpAddress address) {
+        return addresses().stream()
+                .filter(held -> held.address().equals(address))
+                .findFirst();
+    }
+
     default boolean holds(IpAddress address) {
-        return addresses().stream().anyMatch(held -> held.address().equals(address));
+        return find(address).isPresent();
     }
 
     /**

@@ -3,7 +3,6 @@ package io.weir.config.setup;
 
 import io.weir.config.setup.Network.Held;
 import io.weir.model.Desired;
-import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
@@ -54,10 +53,7 @@ public final class SourceWarnings {
     }
 
     private static Stream<Endpoint> remoteServers(Proxy proxy, Network network) {
-        return proxy.targets()
-                .flatMap(target -> target.destination() instanceof Destination.Fixed(Endpoint endpoint)
-                        ? Stream.of(endpoint)
-                        : Stream.empty())
+        return proxy.fixedEndpoints()
                 .filter(server -> !server.address().isLoopback() && !network.holds(server.address()));
     }
 
