@@ -139,11 +139,8 @@ public final class SharedText {
     }
 
     private static boolean mayName(String file, Optional<Path> lists) {
-        return mayRead(
-                file.startsWith("/")
-                        ? file
-                        : lists.map(directory -> directory + "/").orElse("") + file,
-                lists);
+        String base = lists.map(directory -> directory + "/").orElse("");
+        return mayRead(file.startsWith("/") ? file : base + file, lists);
     }
 
     private static String onlyIn(Optional<Path> lists) {

@@ -224,8 +224,12 @@ public final class Rules {
         if (group.targets().size() > 1 && hasDuplicates(group)) {
             found.accept(new Contradiction.TargetTwice(proxy, place));
         }
-        if (!hasPorts) {
-            checkListenerPort(proxy, group, found);
+        if (!hasPorts) { // a target may omit its port only if the proxy listens on several
+            for (Target target : group.targets()) {
+                if (omitsPort(target)) {
+                    found.accept(new NoPort(proxy, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
+                }
+            }
         }
         for (Family family : clients) {
             if (!crossesFamilies && (!hasTunnel || clients.size() > 1) && !mayServe(group, family)) {
@@ -260,15 +264,6 @@ public final class Rules {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;
         return percent && sum != 100 ? OptionalInt.of(sum) : OptionalInt.empty();
-    }
-
-    /** Reports each target that omits its port, which is an error if the proxy listens on a single port. */
-    private static void checkListenerPort(int proxy, Group group, Consumer<Contradiction> found) {
-        for (Target target : group.targets()) {
-            if (omitsPort(target)) {
-                found.accept(new NoPort(proxy, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
-            }
-        }
     }
 
     /**

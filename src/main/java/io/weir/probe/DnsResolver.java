@@ -115,9 +115,8 @@ public final class DnsResolver implements NameResolver {
         if (session.isEmpty() || !modified.equals(configured)) {
             ResolverConfig.refresh();
             configured = modified;
-            session = Optional.of(session(
-                    ResolverConfig.getCurrentConfig(),
-                    new ExtendedResolver(servers(ResolverConfig.getCurrentConfig()))));
+            ResolverConfig config = ResolverConfig.getCurrentConfig();
+            session = Optional.of(session(config, new ExtendedResolver(servers(config))));
         }
         return session.get();
     }

@@ -231,14 +231,12 @@ public final class HealthProber implements AutoCloseable {
     }
 
     private void begin(ProxyTarget target) {
-        Optional.ofNullable(watched.get(target)).ifPresent(entry -> begin(target, entry));
-    }
-
-    private void begin(ProxyTarget target, WatchedTarget entry) {
-        CompletableFuture<CheckResult> answer = new CompletableFuture<>();
-        entry.running = answer;
-        waiting.add(() -> check(target, entry, answer));
-        startWaiting();
+        Optional.ofNullable(watched.get(target)).ifPresent(entry -> {
+            CompletableFuture<CheckResult> answer = new CompletableFuture<>();
+            entry.running = answer;
+            waiting.add(() -> check(target, entry, answer));
+            startWaiting();
+        });
     }
 
     private void startWaiting() {

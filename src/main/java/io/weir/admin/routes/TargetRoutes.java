@@ -79,7 +79,7 @@ record TargetRoutes(ManagedNode node) {
                 Route.get("circuits", "List the circuits of all targets")
                         .returnsList(
                                 CircuitView.class,
-                                _ -> node.operations().circuits().list().stream()
+                                _ -> circuits.list().stream()
                                         .map(TargetViews::of)
                                         .toList())
                         .withRowMemory(),

@@ -94,7 +94,7 @@ final class HealthCommand extends NodeCommand {
             JsonNode health = proxy == null
                     ? node.get("health")
                     : JsonNodeFactory.instance.arrayNode().add(node.get(NodeClient.path("health", proxy)));
-            show(health, () -> print(TargetRow.json(health)));
+            show(health, () -> print(ViewReader.list(TargetRow.json(health), TargetRow.class)));
             return ExitCode.DONE;
         }
         return oneTarget(node, proxy, target(target));
@@ -119,7 +119,7 @@ final class HealthCommand extends NodeCommand {
                     known.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(target.toString(), known);
             throw new CommandFailure(ExitCode.FAILED, "proxy '" + proxy + "' has no target " + target + hint);
         }
-        show(rows, () -> print(rows));
+        show(rows, () -> print(ViewReader.list(rows, TargetRow.class)));
         return ExitCode.DONE;
     }
 
@@ -137,10 +137,6 @@ final class HealthCommand extends NodeCommand {
                 result.latencyMs().map(millis -> " in " + millis + " ms").orElse("");
         show(response, () -> out().println(outcome + latency + ": " + result.message()));
         return result.success() ? ExitCode.DONE : ExitCode.FAILED;
-    }
-
-    private void print(JsonNode json) {
-        print(ViewReader.list(json, TargetRow.class));
     }
 
     /** Prints the targets. If health checks are divided among nodes, a column shows which nodes check each target. */

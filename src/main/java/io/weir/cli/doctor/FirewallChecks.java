@@ -11,6 +11,7 @@ import io.weir.node.host.HostListeners;
 import io.weir.node.host.Obstacles;
 import io.weir.node.vip.KeepalivedFile;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -33,17 +34,14 @@ final class FirewallChecks {
 
     /** Reports firewall rules that block VRRP adverts. A VRRP instance uses the IP version of its first VIP. */
     List<Finding> adverts(KeepalivedFile file) {
-        return file.interfaces().entrySet().stream()
-                .flatMap(instance -> file.instances().entrySet().stream()
-                        .filter(address -> address.getValue().equals(instance.getKey()))
-                        .limit(1)
-                        .flatMap(address ->
-                                obstacles
-                                        .ofAdverts(
-                                                instance.getValue(),
-                                                address.getKey().family())
-                                        .stream()))
-                .toList();
+        List<Finding> findings = new ArrayList<>();
+        file.interfaces()
+                .forEach((instance, link) -> file.instances().entrySet().stream()
+                        .filter(vip -> vip.getValue().equals(instance))
+                        .findFirst()
+                        .flatMap(vip -> obstacles.ofAdverts(link, vip.getKey().family()))
+                        .ifPresent(findings::add));
+        return findings;
     }
 
     /** Reports firewall rules that block BFD. Assumes that the routers are attached to the listeners' interfaces. */

@@ -70,15 +70,8 @@ record NetworkManagerChecks(
 
     private static String askNmcli(String uuid) {
         try {
-            Process nmcli = new ProcessBuilder(
-                            "nmcli",
-                            "--escape",
-                            "no",
-                            "-g",
-                            "ipv4.addresses,ipv6.addresses",
-                            "connection",
-                            "show",
-                            uuid)
+            String fields = "ipv4.addresses,ipv6.addresses";
+            Process nmcli = new ProcessBuilder("nmcli", "--escape", "no", "-g", fields, "connection", "show", uuid)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             return new String(nmcli.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -16,7 +16,6 @@ import io.weir.node.host.Reachability;
 import io.weir.node.host.RoutedAddresses;
 import io.weir.node.host.SourceUses;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.HashSet;
@@ -87,7 +86,7 @@ final class SourceAddressChecks {
     private Optional<String> refusal(IpAddress source, Endpoint target) {
         for (int attempt = 0; attempt < PORT_ATTEMPTS; attempt++) {
             try (Socket socket = new Socket()) {
-                socket.bind(new InetSocketAddress(InetAddress.getByAddress(source.bytes()), 0));
+                socket.bind(new InetSocketAddress(source.toInetAddress(), 0));
                 if (!hasListener(source, socket.getLocalPort())) {
                     return Reachability.of(target, socket);
                 }

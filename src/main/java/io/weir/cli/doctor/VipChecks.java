@@ -60,18 +60,15 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         vips().forEach((vip, proxy) -> {
             Optional<Held> held = held(vip);
             if (held.isPresent()) {
-                findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
-                        + held.get().interfaceName()));
+                String link = held.get().interfaceName();
+                findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
                 // Check that systemd-networkd will not remove the VIP. If a keepalived notify FIFO is configured, the
                 // method keepalived() does this check, so skip it here.
                 if (fifo().isEmpty()) {
-                    NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
-                            .ifPresent(findings::add);
+                    NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }
                 if (fifo().isEmpty() && !HeldVips.hasVrrpSocket()) {
-                    NetworkManagerChecks.ofThisHost()
-                            .of(vip, held.get().interfaceName())
-                            .ifPresent(findings::add);
+                    NetworkManagerChecks.ofThisHost().of(vip, link).ifPresent(findings::add);
                 }
             } else if (unanswered.contains(vip)) {
                 findings.add(problem(UnansweredAddresses.text(vip)));

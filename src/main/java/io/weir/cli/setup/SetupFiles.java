@@ -282,15 +282,8 @@ public final class SetupFiles {
     private static List<String> difference(Draft draft) {
         String oldFile = Files.exists(draft.path()) ? draft.path().toString() : "/dev/null";
         try {
-            Process diff = new ProcessBuilder(
-                            "diff",
-                            "-u",
-                            "--label",
-                            oldFile,
-                            "--label",
-                            draft.path().toString(),
-                            oldFile,
-                            "-")
+            String newFile = draft.path().toString();
+            Process diff = new ProcessBuilder("diff", "-u", "--label", oldFile, "--label", newFile, oldFile, "-")
                     .redirectErrorStream(true)
                     .start();
             try (var input = diff.outputWriter(StandardCharsets.UTF_8)) {
