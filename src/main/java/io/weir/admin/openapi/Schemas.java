@@ -5,7 +5,6 @@ import static io.weir.config.schema.JsonSchema.type;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.Shape;
@@ -22,9 +21,6 @@ import io.weir.config.keys.SettingsKeys;
 import io.weir.config.keys.TargetKeys;
 import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Structure;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -33,7 +29,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -57,13 +52,12 @@ final class Schemas {
             new PropertyNamingStrategies.KebabCaseStrategy();
 
     /** The predefined schemas, which are not derived from a Java record: the configuration and some request bodies. */
-    private final Map<String, Object> written = new HashMap<>();
+    private final Map<String, Object> written = new HashMap<>(RequestSchemas.byName());
 
     private final Map<String, Object> components = new TreeMap<>();
     private final Map<String, Class<?>> views = new HashMap<>();
 
     Schemas() {
-        requests().forEachEntry(written::put);
         Map<String, Object> proxies = array(ProxyKeys.STRUCTURE.schema());
         Map<String, Object> keys = JsonSchema.inOrder("proxies", proxies, "settings", SettingsKeys.STRUCTURE.schema());
         written.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
@@ -71,15 +65,6 @@ final class Schemas {
         written.put("Targets", GroupKind.definition());
         List<Object> forms = List.of(named(ConnectionView.class), type("array", "description", ShortConnection.FORMAT));
         written.put("CompactConnections", array(Map.of("anyOf", forms)));
-    }
-
-    private static JsonNode requests() {
-        try (InputStream resource = Objects.requireNonNull(
-                Schemas.class.getResourceAsStream("request-schemas.json"), "missing resource request-schemas.json")) {
-            return new ObjectMapper().readTree(resource);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     /** The named schemas that were used so far. */
