@@ -20,6 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each task has its own platform thread, so a blocked task delays no other task. This thread inherits the network
  * namespace of the caller that adds the task. A pooled or virtual thread would not inherit it.
+ *
+ * <p>Code that needs one-time timers, a work queue, or a shutdown with a timeout uses its own thread or executor.
  */
 public final class Scheduler implements AutoCloseable {
 

@@ -144,6 +144,7 @@ public final class Demo implements AutoCloseable {
                 """.formatted(SERVER_PORT, name, vip, server.apply(1), server.apply(2), server.apply(3));
     }
 
+    /** Waits for the log line, because the ready file still says "ready" after the previous process was killed. */
     private DemoProcess startWeir() {
         DemoProcess weir = DemoProcess.start(DemoNetwork.BALANCER, List.of("run", "-c", config.toString()));
         weir.await(line -> line.contains(" " + LogLines.READY));
