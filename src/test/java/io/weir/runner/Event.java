@@ -16,6 +16,8 @@ record Event(Kind kind, String text) {
         PASSED,
         FAILED,
         SKIPPED,
+        /** A name on the command line matches a test. The event's text is the name. */
+        MATCHED,
         /** All tests of the class have run. */
         FINISHED
     }

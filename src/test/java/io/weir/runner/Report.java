@@ -27,12 +27,14 @@ final class Report {
     private final Map<Class<?>, Duration> runningSince = new LinkedHashMap<>();
     private final Map<Class<?>, Duration> durations = new HashMap<>();
     private final Set<Class<?>> failedClasses = new LinkedHashSet<>();
+    private final Set<String> unmatchedNames = new LinkedHashSet<>();
     private final List<Event> results = new ArrayList<>();
 
     /** @param logs the directory for the output of each class */
-    Report(PrintStream out, Path logs) {
+    Report(PrintStream out, Path logs, Selection selection) {
         this.out = out;
         this.logs = logs;
+        selection.included().forEach(name -> unmatchedNames.add(name.text()));
     }
 
     Path logFile(Class<?> type) {
@@ -44,6 +46,10 @@ final class Report {
     }
 
     synchronized void add(Class<?> type, Event result) {
+        if (result.kind() == Kind.MATCHED) {
+            unmatchedNames.remove(result.text());
+            return;
+        }
         results.add(result);
         if (result.kind() == Kind.FAILED) {
             failedClasses.add(type);
@@ -82,14 +88,17 @@ final class Report {
         if (hasForbiddenSkips) {
             out.println("weir: tests were skipped, which CI does not allow; the reasons are above");
         }
+        for (String name : unmatchedNames) {
+            out.println("weir: no test ran for '" + name + "': check the name, add --slow, or remove --quick");
+        }
         if (results.isEmpty()) {
-            out.println("weir: no test ran: check the names, and add --slow for a slow test");
+            out.println("weir: no test ran");
         } else {
             out.println("weir: took " + clock() + "; slowest: " + slowest());
             out.println("weir: the output of each class is in " + logs);
         }
         out.printf("%d passed, %d failed, %d skipped%n", count(Kind.PASSED), count(Kind.FAILED), count(Kind.SKIPPED));
-        return !results.isEmpty() && failedClasses.isEmpty() && !hasForbiddenSkips;
+        return !results.isEmpty() && failedClasses.isEmpty() && unmatchedNames.isEmpty() && !hasForbiddenSkips;
     }
 
     private String slowest() {

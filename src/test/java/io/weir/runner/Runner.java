@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -28,17 +29,36 @@ public record Runner(List<String> workerCommand, Report report) {
     private static final int LAB_WORKERS = 3;
 
     private static final int PROGRESS_SECONDS = 30;
+    private static final int CANCEL_SECONDS = 10;
 
     /** The first argument is a {@link Selection}. The other arguments are the workers' java command and its options. */
     public static void main(String[] arguments) throws Exception {
-        Runtime.getRuntime()
-                .addShutdownHook(
-                        new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroy)));
         List<String> command = new ArrayList<>(List.of(arguments).subList(1, arguments.length));
         command.addAll(List.of("-Dweir.tests=" + arguments[0], Worker.class.getName()));
-        Report report = new Report(System.out, Files.createDirectories(Path.of("target", "test-logs")));
-        new Runner(command, report).run(findClasses(Selection.parse(arguments[0])));
-        System.exit(report.printSummary(!"true".equals(System.getenv("CI"))) ? 0 : 1);
+        Selection selection = Selection.parse(arguments[0]);
+        Path logs = Files.createDirectories(Path.of("target", "test-logs"));
+        Report report = new Report(System.out, logs.toAbsolutePath(), selection);
+        Schedule schedule = new Schedule(findClasses(selection));
+        CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> cancel(schedule, succeeded)));
+        // The launcher's shell does not forward a signal that kills it.
+        ProcessHandle.current().parent().ifPresent(shell -> shell.onExit().thenRun(() -> System.exit(1)));
+        try {
+            new Runner(command, report).run(schedule);
+            succeeded.complete(report.printSummary(!"true".equals(System.getenv("CI"))));
+        } finally {
+            succeeded.complete(false);
+        }
+        System.exit(succeeded.join() ? 0 : 1);
+    }
+
+    /** Ends the workers and their child processes, and waits for the summary, which shows the interrupted classes. */
+    private static void cancel(Schedule schedule, CompletableFuture<Boolean> succeeded) {
+        schedule.cancel();
+        List<ProcessHandle> processes = ProcessHandle.current().descendants().toList();
+        processes.forEach(ProcessHandle::destroy);
+        succeeded.completeOnTimeout(false, CANCEL_SECONDS, TimeUnit.SECONDS).join();
+        processes.forEach(ProcessHandle::destroyForcibly);
     }
 
     /** Finds the top-level classes whose names end with Test. A class that cannot be loaded fails the run. */
@@ -56,15 +76,15 @@ public record Runner(List<String> workerCommand, Report report) {
         }
     }
 
-    void run(List<Class<?>> classes) throws Exception {
-        Schedule schedule = new Schedule(classes);
+    void run(Schedule schedule) throws Exception {
+        int classes = schedule.remaining();
         List<Callable<Void>> workers =
                 new ArrayList<>(Collections.nCopies(LAB_WORKERS, () -> runInOneJvm(schedule::takeFromFront)));
         workers.add(() -> runInOneJvm(schedule::takeFromBack));
         try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
                 ExecutorService threads = Executors.newCachedThreadPool()) {
             timer.scheduleAtFixedRate(
-                    () -> report.printProgress(classes.size()), PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
+                    () -> report.printProgress(classes), PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
             for (Future<Void> worker : threads.invokeAll(workers)) {
                 worker.get();
             }

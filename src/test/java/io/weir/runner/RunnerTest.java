@@ -7,17 +7,26 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import io.weir.testing.BuiltProgram;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.platform.commons.annotation.Testable;
+import org.junit.platform.commons.support.AnnotationSupport;
+import org.junit.platform.commons.support.HierarchyTraversalMode;
+import org.junit.platform.commons.support.ModifierSupport;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Tests {@code ./weir test} with the sample classes at the end of this file. */
+@Timeout(120)
 class RunnerTest {
 
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
@@ -27,25 +36,50 @@ class RunnerTest {
 
     @Test
     void every_kind_of_failure_is_counted_and_only_failed_classes_print_their_output() throws Exception {
-        List<String> worker = BuiltProgram.wordsOfClass(Worker.class);
-        worker.addAll(1, List.of("-Dweir.excluded=slow", "-Dweir.tests=!#is_excluded_by_name"));
-        Report report = report();
-
-        new Runner(worker, report).run(List.of(Crashing.class, Failing.class, Passing.class));
+        Report report = run("!#is_excluded_by_name", Crashing.class, Failing.class, Invalid.class, Passing.class);
 
         assertThat(report.printSummary(true)).isFalse();
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains("FAILED Crashing: the JVM exited with code 0", "output before the crash")
                 .contains("Failing > fails()", "AssertionError: wrong value", "IllegalStateException: cleanup failed")
                 .contains("SKIPPED RunnerTest$Passing > is_skipped(): needs a feature")
+                .contains("is_private()' must not be private")
                 .doesNotContain("output without a line break")
-                .endsWith("\n1 passed, 3 failed, 1 skipped\n");
+                .endsWith("\n1 passed, 4 failed, 1 skipped\n");
         assertThat(report.logFile(Passing.class)).content().contains("output without a line break");
     }
 
     @Test
+    void a_run_fails_if_one_of_the_names_matches_no_test() throws Exception {
+        Report report = run("RunnerTest#passes+typo,RunnerTest$Typo,#is_excluded_by_tag", Passing.class);
+
+        assertThat(report.printSummary(true)).isFalse();
+        assertThat(output.toString(StandardCharsets.UTF_8))
+                .contains("no test ran for 'RunnerTest#typo'", "'RunnerTest$Typo'", "'#is_excluded_by_tag'")
+                .doesNotContain("#passes")
+                .endsWith("\n1 passed, 0 failed, 0 skipped\n");
+    }
+
+    @Test
+    void the_runner_finds_every_class_that_has_tests() throws Exception {
+        URI root = Path.of("target", "test-classes").toUri();
+        List<Class<?>> found = Runner.findClasses(Selection.parse(""));
+        assertThat(ReflectionSupport.findAllClassesInClasspathRoot(root, ModifierSupport::isNotAbstract, _ -> true))
+                .filteredOn(type -> !found.contains(type) && !type.isAnnotationPresent(Nested.class))
+                .filteredOn(type -> type.getEnclosingClass() != RunnerTest.class)
+                .filteredOn(RunnerTest::hasTests)
+                .as("a class with tests must be @Nested, or be a top-level class whose name ends with Test")
+                .isEmpty();
+    }
+
+    private static boolean hasTests(Class<?> type) {
+        var tests = AnnotationSupport.findAnnotatedMethods(type, Testable.class, HierarchyTraversalMode.TOP_DOWN);
+        return !tests.isEmpty();
+    }
+
+    @Test
     void a_run_fails_if_no_test_ran_or_if_a_test_is_skipped_in_ci() throws Exception {
-        Report report = report();
+        Report report = report("");
         assertThat(report.printSummary(true)).isFalse();
         report.add(Passing.class, new Event(Event.Kind.PASSED, "one"));
         assertThat(report.printSummary(false)).isTrue();
@@ -93,8 +127,16 @@ class RunnerTest {
                 .isEqualTo(isSelected);
     }
 
-    private Report report() {
-        return new Report(new PrintStream(output, true, StandardCharsets.UTF_8), logs);
+    private Report run(String names, Class<?>... classes) throws Exception {
+        List<String> worker = BuiltProgram.wordsOfClass(Worker.class);
+        worker.addAll(1, List.of("-Dweir.excluded=slow", "-Dweir.tests=" + names));
+        Report report = report(names);
+        new Runner(worker, report).run(new Schedule(List.of(classes)));
+        return report;
+    }
+
+    private Report report(String names) {
+        return new Report(new PrintStream(output, true, StandardCharsets.UTF_8), logs, Selection.parse(names));
     }
 
     @Tag("lab")
@@ -105,7 +147,10 @@ class RunnerTest {
     @Tag("alone")
     static class Crashing {
         @Test
-        void exits() {
+        void exits() throws Exception {
+            // This child process keeps the worker's output open for as long as the runner lives.
+            String runner = "--pid=" + ProcessHandle.current().parent().get().pid();
+            new ProcessBuilder("tail", runner, "-f", "/dev/null").inheritIO().start();
             System.err.println("output before the crash");
             Runtime.getRuntime().halt(0);
         }
@@ -125,9 +170,16 @@ class RunnerTest {
     }
 
     @Tag("alone")
+    static class Invalid {
+        @Test
+        private void is_private() {}
+    }
+
+    @Tag("alone")
     static class Passing {
         @Test
-        void passes() {
+        void passes() throws Exception {
+            new ProcessBuilder("cat").inheritIO().start().waitFor(); // must not block on the worker's input
             System.out.print("output without a line break");
         }
 

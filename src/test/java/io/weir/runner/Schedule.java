@@ -64,6 +64,17 @@ final class Schedule {
         return Optional.ofNullable(alone.poll());
     }
 
+    /** Returns the number of classes that have not started. */
+    synchronized int remaining() {
+        return queue.size() + alone.size();
+    }
+
+    /** Removes the classes that have not started. */
+    synchronized void cancel() {
+        queue.clear();
+        alone.clear();
+    }
+
     private static boolean hasTag(Class<?> type, String name) {
         return AnnotationSupport.findRepeatableAnnotations(type, Tag.class).stream()
                 .anyMatch(tag -> tag.value().equals(name));

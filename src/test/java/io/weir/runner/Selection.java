@@ -18,6 +18,7 @@ record Selection(List<Name> included, List<Name> excluded) {
         List<String> words = Stream.of(names.split(","))
                 .map(String::strip)
                 .filter(word -> !word.isEmpty())
+                .flatMap(Selection::splitMethods)
                 .toList();
         return new Selection(
                 words.stream()
@@ -28,6 +29,12 @@ record Selection(List<Name> included, List<Name> excluded) {
                         .filter(word -> word.startsWith("!"))
                         .map(word -> Name.parse(word.substring(1)))
                         .toList());
+    }
+
+    /** Splits "Class#a+b" into "Class#a" and "Class#b", so that each unknown method can be reported. */
+    private static Stream<String> splitMethods(String name) {
+        String prefix = name.substring(0, name.indexOf('#') + 1);
+        return Stream.of(name.substring(prefix.length()).split("\\+")).map(method -> prefix + method);
     }
 
     /** Whether a top-level class or one of its nested classes may contain a selected test. */
@@ -42,12 +49,13 @@ record Selection(List<Name> included, List<Name> excluded) {
                 && excluded.stream().noneMatch(name -> name.matches(className, method));
     }
 
-    record Name(Pattern topLevelClass, Pattern testClass, Pattern method) {
+    record Name(String text, Pattern topLevelClass, Pattern testClass, Pattern method) {
 
         static Name parse(String text) {
             String[] parts = text.split("#", 2);
             String type = parts[0].replaceFirst("\\.java$", "").replace('/', '.');
             return new Name(
+                    text,
                     classes(type.replaceFirst("\\$.*", "")),
                     classes(type),
                     Pattern.compile(regex(parts.length == 2 ? parts[1] : "")));
@@ -72,7 +80,6 @@ record Selection(List<Name> included, List<Name> excluded) {
                         case "**" -> ".*";
                         case "*" -> "[^.]*";
                         case "?" -> ".";
-                        case "+" -> "|";
                         default -> "\\\\$0";
                     });
         }

@@ -4,13 +4,14 @@ package io.weir.runner;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import io.weir.runner.Event.Kind;
-import java.io.BufferedReader;
-import java.io.InputStream;
-import java.io.InputStreamReader;
+import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.platform.commons.util.ExceptionUtils;
 import org.junit.platform.engine.FilterResult;
@@ -28,7 +29,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
  * Runs test classes in this JVM, and prints an {@link Event} for each result. The classes are named in the arguments
- * or, without arguments, on the lines of the standard input. The exit code is 0 if a test passed and none failed.
+ * or, without arguments, on the lines of file descriptor 3. The exit code is 0 if a test passed and none failed.
  *
  * <p>The system property {@code weir.tests} holds a {@link Selection}, and {@code weir.excluded} holds the
  * comma-separated tags to leave out.
@@ -40,6 +41,7 @@ public final class Worker implements TestExecutionListener {
     private final Selection selection = Selection.parse(System.getProperty("weir.tests", ""));
     private final String excludedTags = System.getProperty("weir.excluded", "");
     private final Map<TestIdentifier, Long> startNanos = new HashMap<>();
+    private final Set<Selection.Name> matchedNames = new HashSet<>();
     private TestPlan plan;
     private boolean anyPassed;
     private boolean anyFailed;
@@ -47,14 +49,12 @@ public final class Worker implements TestExecutionListener {
     private Worker() {}
 
     public static void main(String[] classes) {
-        BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        System.setIn(InputStream.nullInputStream());
         int exitCode = 1;
-        try {
+        try (Stream<String> names = classes.length > 0 ? Stream.of(classes) : Files.lines(Path.of("/dev/fd/3"))) {
             Worker worker = new Worker();
-            (classes.length > 0 ? Stream.of(classes) : input.lines()).forEach(worker::run);
+            names.forEach(worker::run);
             exitCode = worker.anyPassed && !worker.anyFailed ? 0 : 1;
-        } catch (RuntimeException | Error fatal) {
+        } catch (IOException | RuntimeException | Error fatal) {
             fatal.printStackTrace();
         } finally {
             System.exit(exitCode); // threads that a test has left running must not keep the JVM alive
@@ -64,12 +64,17 @@ public final class Worker implements TestExecutionListener {
     private void run(String className) {
         LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request()
                 .selectors(selectClass(className))
+                // By default, JUnit only logs a warning about a test that it cannot run, such as a private method.
+                .configurationParameter("junit.platform.discovery.issue.severity.critical", "WARNING")
                 .filters((PostDiscoveryFilter) test -> FilterResult.includedIf(isSelected(test)));
         if (!excludedTags.isEmpty()) {
             request.filters(TagFilter.excludeTags(excludedTags.split(",")));
         }
         launcher.execute(request.build(), this);
         report(Kind.FINISHED, className);
+        if (out.checkError()) {
+            throw new IllegalStateException("cannot report results: System.out was closed during " + className);
+        }
     }
 
     private boolean isSelected(TestDescriptor test) {
@@ -80,6 +85,18 @@ public final class Worker implements TestExecutionListener {
     @Override
     public void testPlanExecutionStarted(TestPlan started) {
         plan = started;
+        plan.getRoots().forEach(this::reportMatchedNames);
+    }
+
+    private void reportMatchedNames(TestIdentifier test) {
+        if (test.getSource().orElse(null) instanceof MethodSource method) {
+            for (Selection.Name name : selection.included()) {
+                if (name.matches(method.getClassName(), method.getMethodName()) && matchedNames.add(name)) {
+                    report(Kind.MATCHED, name.text());
+                }
+            }
+        }
+        plan.getChildren(test).forEach(this::reportMatchedNames);
     }
 
     @Override
