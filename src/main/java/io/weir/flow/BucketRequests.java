@@ -9,8 +9,8 @@ final class BucketRequests {
     /** The hash buckets in which this node's copy of the peer's flows is wrong or incomplete. */
     private final BitSet wanted = new BitSet();
 
-    /** The hash buckets that contain a flow whose target is not configured on this node. */
-    private final BitSet unknown = new BitSet();
+    /** The hashes of the peer's open flows whose proxy or target is not configured on this node. */
+    private final FlowFingerprintSet unknown = new FlowFingerprintSet(0);
 
     /**
      * Schedules when to ask the peer to resend the flows that did not fit into this node's replica table. The request
@@ -88,7 +88,19 @@ final class BucketRequests {
     }
 
     void unknown(long fingerprint) {
-        unknown.set(FlowFingerprint.bucket(fingerprint));
+        unknown.put(fingerprint);
+    }
+
+    /** Forgets that a flow had an unknown proxy or target, because the flow has ended or will be stored again. */
+    void changed(long fingerprint) {
+        if (unknown.size() > 0) {
+            unknown.remove(fingerprint);
+        }
+    }
+
+    /** Frees the off-heap memory of the flow hashes. */
+    void forgetUnknown() {
+        unknown.clear();
     }
 
     void refused(long fingerprint, long now) {
@@ -103,18 +115,19 @@ final class BucketRequests {
 
     /** Whether any of the peer's flows could not be stored here, including flows with a target unknown to this node. */
     boolean lacksFlows() {
-        return !wanted.isEmpty() || !unknown.isEmpty() || !refused.buckets.isEmpty();
+        return !wanted.isEmpty() || unknown.size() > 0 || !refused.buckets.isEmpty();
     }
 
     void configured() {
-        wanted.or(unknown);
+        wanted.or(unknown.usedBuckets());
         unknown.clear();
     }
 
     /** Clears the pending requests for the hash buckets that the peer has started to resend. */
     void granted(BitSet buckets) {
         wanted.andNot(buckets);
-        unknown.andNot(buckets);
+        unknown.begin();
+        unknown.sweep(buckets); // directly after begin(), this removes every flow in these buckets
         refused.granted(buckets);
         contested.granted(buckets);
     }

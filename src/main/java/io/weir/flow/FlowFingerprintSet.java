@@ -151,6 +151,11 @@ final class FlowFingerprintSet {
         return sums.clone();
     }
 
+    /** Returns the hash buckets that contain a flow. */
+    BitSet usedBuckets() {
+        return differing(new int[counts.length], new long[sums.length]);
+    }
+
     BitSet differing(int[] otherCounts, long[] otherSums) {
         BitSet differing = new BitSet(FlowFingerprint.BUCKETS);
         IntStream.range(0, FlowFingerprint.BUCKETS)

@@ -113,6 +113,7 @@ final class ReplicatedFlows {
     /** Handles the peer's death. Forgets its reports, but leaves the replicas in the kernel for a takeover. */
     void dead() {
         flows.clear();
+        requests.forgetUnknown();
         hasOldShadows = true;
         unreported = false;
     }
@@ -120,6 +121,7 @@ final class ReplicatedFlows {
     /** Removes the replicas of a peer that has disabled replication. Keeps those that another peer also reports. */
     void sharingStopped() {
         flows.clear();
+        requests.forgetUnknown();
         requests = new BucketRequests();
         overfull = false;
         hasOldShadows = false;
@@ -137,6 +139,7 @@ final class ReplicatedFlows {
             flows = new FlowFingerprintSet(hello.secret());
             hasOldShadows = shadows.count(owner) > 0;
         }
+        requests.forgetUnknown();
         requests = new BucketRequests();
         overfull = false;
     }
@@ -260,10 +263,11 @@ final class ReplicatedFlows {
         List<FlowRecord> closed = new ArrayList<>();
         for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
             Change change = changes.get(i);
+            if (!change.open() && owners.isOwn(change.flow())) {
+                applySkippedCloseFlags(changes, fingerprints, i, late, now);
+            }
+            requests.changed(fingerprints[i]);
             if (!change.open()) {
-                if (owners.isOwn(change.flow())) {
-                    applySkippedCloseFlags(changes, fingerprints, i, late, now);
-                }
                 closed.add(change.flow());
                 continue;
             }

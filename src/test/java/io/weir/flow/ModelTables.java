@@ -52,6 +52,9 @@ final class ModelTables implements OwnFlows, Shadows {
     /** The key of a flow whose replica the model refuses to store, as if the table were full. */
     Optional<Key> unwanted = Optional.empty();
 
+    /** A target that this node's configuration lacks. Replicas that use it are stored, but reported as unknown. */
+    Optional<Endpoint> unknownTarget = Optional.empty();
+
     record Key(Protocol protocol, Flow.Peer client, Flow.Peer vip) {
         static Key of(FlowRecord flow) {
             return new Key(flow.protocol(), flow.client(), flow.vip());
@@ -267,7 +270,10 @@ final class ModelTables implements OwnFlows, Shadows {
                                 clock.getAsLong()));
             }
         }
-        return new Result(stored, kept, refused, List.of());
+        List<FlowRecord> unknown = unknownTarget.stream()
+                .flatMap(target -> flows.stream().filter(flow -> flow.target().equals(target)))
+                .toList();
+        return new Result(stored, kept, refused, unknown);
     }
 
     private boolean staysHere(Own carried, FlowRecord flow) {

@@ -299,16 +299,21 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void standby_is_refused_if_the_peer_lacks_a_proxy_that_has_open_connections() throws Exception {
-        try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
-                CheckingClient client = CheckingClient.start(cluster.rack())) {
-            client.hold(CONNECTIONS);
-            cluster.edit(TWO, text -> text.replace(":name \"web\"", ":name \"other\""));
-            cluster.start(TWO);
-            cluster.awaitRoutes(ONE, TWO);
+    void standby_is_refused_only_while_a_proxy_that_the_peer_lacks_has_open_connections() throws Exception {
+        try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE)) {
+            try (CheckingClient client = CheckingClient.start(cluster.rack())) {
+                client.hold(CONNECTIONS);
+                cluster.edit(TWO, text -> text.replace(":name \"web\"", ":name \"other\""));
+                cluster.start(TWO);
+                cluster.awaitRoutes(ONE, TWO);
 
-            assertThatThrownBy(() -> cluster.weir(ONE, "standby"))
-                    .hasMessageContaining("lb-2 lacks some of this node's connections");
+                assertThatThrownBy(() -> cluster.weir(ONE, "standby"))
+                        .hasMessageContaining("lb-2 lacks some of this node's connections");
+            }
+            Await.until(
+                    "the closed connections no longer block standby",
+                    Duration.ofMinutes(2),
+                    () -> cluster.api(ONE, "POST", "standby").contains("the VIPs have left it"));
         }
     }
 

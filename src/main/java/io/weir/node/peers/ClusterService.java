@@ -202,7 +202,8 @@ public final class ClusterService implements AutoCloseable {
                         () -> peers.lacking(membership.self())
                                 .map(
                                         peer -> membership.nameOf(peer)
-                                                + " lacks some of this node's connections: it needs the same proxies and targets, and room in :max-connections"));
+                                                + " lacks some of this node's connections: it needs the same proxies and targets, and room in :max-connections."
+ + " If you have removed a proxy, wait until its connections have ended, or end them with 'weir connections --delete'"));
     }
 
     private PeerReadiness askPeers() {
