@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.openapi;
 
+import java.util.EnumSet;
+import io.weir.admin.routes.RevisionRoutes;
+import io.weir.admin.routes.ClusterRoutes;
 import static io.weir.config.schema.JsonSchema.object;
 import static io.weir.config.schema.JsonSchema.type;
 
@@ -20,9 +23,6 @@ import java.util.Map;
 final class RequestSchemas {
 
     private static final String TARGET = "10.0.0.1:8080 or [2001:db8::1]:8080";
-    private static final int MAX_CONFIRM_SEC = 86_400;
-    private static final List<String> FACTS =
-            List.of("healthy", "unhealthy", "unchecked", "circuit-open", "circuit-closed", "drained", "undrained");
 
     private RequestSchemas() {}
 
@@ -44,7 +44,8 @@ final class RequestSchemas {
         Map<String, Object> keys = new LinkedHashMap<>();
         keys.put("target", text(TARGET));
         keys.put("proxy", text("Use the target's check in this proxy as the base. Default: the built-in defaults"));
-        keys.put("type", type("string", "enum", List.of("tcp", "http", "https"), "default", defaults.type()));
+        var types = EnumSet.complementOf(EnumSet.of(HealthCheck.Type.NONE, HealthCheck.Type.COMMAND));
+        keys.put("type", type("string", "enum", types, "default", defaults.type()));
         keys.put("path", type("string", "pattern", "^/", "default", defaults.path()));
         keys.put("host", text("Host header, sent as it is written; without a port, also the TLS name"));
         keys.put("port", integer(1, PortRange.MAX_PORT, "Default: the target's port"));
@@ -71,7 +72,7 @@ final class RequestSchemas {
         keys.put("parent", text("Number or id of the base revision; the request is refused unless that is the newest"));
         keys.put(
                 "confirm-sec",
-                integer(1, MAX_CONFIRM_SEC, "Roll the revision back after this time unless it is confirmed"));
+                integer(1, RevisionRoutes.MAX_CONFIRM_SEC, "Roll the revision back after this time unless it is confirmed"));
         return object(keys, List.of("text"));
     }
 
@@ -79,7 +80,7 @@ final class RequestSchemas {
         Map<String, Object> keys = new LinkedHashMap<>();
         keys.put("proxy", text("Name of the proxy"));
         keys.put("target", text(TARGET));
-        keys.put("fact", type("string", "enum", FACTS));
+        keys.put("fact", type("string", "enum", ClusterRoutes.FACTS));
         keys.put("why", text("Human-readable reason, for unhealthy and circuit-open"));
         keys.put("timeout-ms", drainTimeout("For drained. Default: the configured drain timeout"));
         return object(keys, List.of("proxy", "target", "fact"));

@@ -22,9 +22,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Routes for the cluster, and for putting this node into standby and back into service. */
-record ClusterRoutes(ManagedNode node, Cluster cluster) {
+public record ClusterRoutes(ManagedNode node, Cluster cluster) {
 
-    private static final List<String> FACTS =
+    public static final List<String> FACTS =
             List.of("healthy", "unhealthy", "unchecked", "circuit-open", "circuit-closed", "drained", "undrained");
 
     /** @param standby whether the node is out of service, which means that it holds no VIP */

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 public record RevisionRoutes(ManagedNode node) {
 
     private static final String DRY_RUN = "dry-run";
-    private static final int MAX_CONFIRM_SEC = 86_400;
+    public static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
      * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. The last two mean
