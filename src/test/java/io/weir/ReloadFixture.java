@@ -121,8 +121,8 @@ abstract class ReloadFixture {
                 counts,
                 new ReloadRecord(directory.resolve("record")),
                 () -> ended.run());
-        engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
-        engine.tell(new Event.PathsChanged(Map.of()));
+        engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+        engine.report(new Event.PathsChanged(Map.of()));
         Desired desired = ConfigFile.load(write(WEB, ""));
         operations.apply(desired);
         servers.start(desired.settings().control());

@@ -90,7 +90,7 @@ class SharedChecksTest {
             facts = new SharedFacts(
                     membership.self(), desired.settings().control().cluster());
             engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, facts).start();
-            engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             probes = new TargetProbes(
                     engine, SharedChecksTest::noName, Optional.empty(), NoSources.of(engine), DsrCheckRouter.NONE);
             operations = new EngineOperations(engine, probes, () -> {});

@@ -115,7 +115,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
      * @param own this node's health checks
      */
     public SharedFacts start(Membership peers, Engine node, LocalChecks own) {
-        engine = node::tell;
+        engine = node::report;
         conditions = () -> node.state().shareableConditions();
         checks = own;
         membership = Optional.of(peers);

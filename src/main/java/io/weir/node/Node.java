@@ -266,7 +266,7 @@ public final class Node implements AutoCloseable {
 
     /** Sends the discovered targets to the engine, and discards the latency histograms of removed targets at once. */
     private void discovered(Event.Discovered lists) {
-        engine.tell(lists);
+        engine.report(lists);
         statistics.latencies().keep(new HashSet<>(engine.snapshot().targets().values()));
     }
 

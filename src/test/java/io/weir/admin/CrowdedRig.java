@@ -53,7 +53,7 @@ public final class CrowdedRig implements AutoCloseable {
                                                 : new Checked(Status.HEALTHY, "")));
             }
         }
-        rig.engine.tell(new HealthChanged(checked));
+        rig.engine.report(new HealthChanged(checked));
         rig.engine.submit(drain(1, 3)).join();
         rig.engine.submit(drain(4, 18)).join();
         rig.engine

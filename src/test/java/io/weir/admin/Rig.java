@@ -125,7 +125,7 @@ public final class Rig implements AutoCloseable {
 
     /** @param config a configuration in EDN */
     public Rig(AdminApi settings, String config) {
-        engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
+        engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
         operations.apply(ConfigFile.parse(config, "web.edn"));
         admin = AdminServer.start(settings, node());
     }
@@ -143,7 +143,7 @@ public final class Rig implements AutoCloseable {
 
     /** Makes every target drain wait until the given peers have reported their connection counts. */
     public void waitFor(NodeId... peers) {
-        engine.tell(new ClusterUpdate(
+        engine.report(new ClusterUpdate(
                 new NodeId("lb-1"), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(Set.of(peers))));
     }
 

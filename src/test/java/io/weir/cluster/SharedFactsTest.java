@@ -63,7 +63,7 @@ class SharedFactsTest {
                 @Override
                 public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
             });
-            engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             engine.submit(new Event.Apply(MemoryDataplane.TWO_TARGETS)).join();
         }
 
@@ -216,12 +216,12 @@ class SharedFactsTest {
         healthIs(0, Status.UNHEALTHY, "connection refused");
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
 
-        nodes.get(0).engine.tell(new Event.HealthChanged(Map.of(TARGET, Optional.empty())));
+        nodes.get(0).engine.report(new Event.HealthChanged(Map.of(TARGET, Optional.empty())));
         Await.until("all serve again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
     }
 
     private void healthIs(int node, Status status, String error) {
-        nodes.get(node).engine.tell(new Event.HealthChanged(Map.of(TARGET, Optional.of(new Checked(status, error)))));
+        nodes.get(node).engine.report(new Event.HealthChanged(Map.of(TARGET, Optional.of(new Checked(status, error)))));
     }
 
     @Test

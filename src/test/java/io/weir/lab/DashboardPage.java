@@ -44,7 +44,7 @@ final class DashboardPage {
     }
 
     void fails(String target, String error) {
-        rig.engine.tell(new HealthChanged(Map.of(
+        rig.engine.report(new HealthChanged(Map.of(
                 new ProxyTarget("web", Endpoint.parse(target)), Optional.of(new Checked(Status.UNHEALTHY, error)))));
     }
 

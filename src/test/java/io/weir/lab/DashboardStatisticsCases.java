@@ -106,7 +106,7 @@ abstract class DashboardStatisticsCases {
     @Test
     void the_first_screen_shows_the_peers_the_revision_and_the_source_of_discovered_targets() {
         Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.23", 80), 100, 0, Optional.empty());
-        rig.engine.tell(new Event.Discovered(Map.of("srv:a.example", new Listing(List.of(member), Set.of()))));
+        rig.engine.report(new Event.Discovered(Map.of("srv:a.example", new Listing(List.of(member), Set.of()))));
         rig.operations.replace(ConfigFile.parse(SHARED.replace("\"10.0.0.2:80\"", "{:srv \"a.example\"}"), "web.edn"));
         rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
         openPage();

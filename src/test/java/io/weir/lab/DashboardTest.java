@@ -145,7 +145,7 @@ class DashboardTest {
 
         page.rig()
                 .engine
-                .tell(new HealthChanged(Map.of(
+                .report(new HealthChanged(Map.of(
                         new ProxyTarget("web", Endpoint.parse("10.0.0.2:8080")),
                         Optional.of(new Checked(Status.HEALTHY, "")))));
 

@@ -107,7 +107,7 @@ final class FactNode implements Process {
 
     private void tell(ClusterUpdate news) {
         hasMail = true;
-        engine.tell(news);
+        engine.report(news);
     }
 
     FactExchange exchange() {
@@ -246,12 +246,12 @@ final class FactNode implements Process {
             HealthTrack after = track.after(good, host.now());
             if (!good) {
                 invariants.recordFailure(target);
-                engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
+                engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
             }
             if (after.status() != lastReported.getOrDefault(target, HealthTrack.Status.UNKNOWN)) {
                 lastReported.put(target, after.status());
                 String error = after.mayServe() ? "" : "connection refused";
-                engine.tell(new Event.HealthChanged(
+                engine.report(new Event.HealthChanged(
                         Map.of(target, Optional.of(new Event.HealthChanged.Checked(after.status(), error)))));
             }
             return after;

@@ -37,7 +37,7 @@ public final class DrainRows {
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);
         String peers = uncounted(drains);
         if (!peers.isEmpty()) {
-            return remaining + " left, and those at " + peers + ", which are being counted";
+            return remaining + " left so far; still counting at " + peers;
         }
         return remaining == 0 ? "the remaining connections are being counted" : remaining + " left";
     }

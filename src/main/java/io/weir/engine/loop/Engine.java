@@ -74,7 +74,7 @@ public final class Engine implements AutoCloseable {
     }
 
     /** Queues an observation, such as a health check result. This never blocks or fails. */
-    public void tell(Fact fact) {
+    public void report(Fact fact) {
         mailbox.put(fact);
     }
 

@@ -50,7 +50,7 @@ final class EngineReporter implements HealthProber.Sink {
                 new Checked(Status.UNHEALTHY, failed.message(), failed.error().isLocalFault());
         lastFailures.put(target, failure);
         if (!failure.isLocalFault()) {
-            engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
+            engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
         // A "local fault" means that this host has no route or link to the target. The engine keeps a set of the
         // targets that are unhealthy because of a local fault. That set is outdated if the cause of the failure has
@@ -84,6 +84,6 @@ final class EngineReporter implements HealthProber.Sink {
     }
 
     private void report(ProxyTarget target, Checked result) {
-        engine.tell(new Event.HealthChanged(Map.of(target, Optional.of(result))));
+        engine.report(new Event.HealthChanged(Map.of(target, Optional.of(result))));
     }
 }

@@ -165,7 +165,7 @@ final class NameLookups implements AutoCloseable {
         }
 
         private void reportAddresses(NameStatus status) {
-            engine.tell(new Event.NamesResolved(
+            engine.report(new Event.NamesResolved(
                     Map.of(status.host(), status.addresses()), Map.of(status.host(), status.former())));
         }
     }

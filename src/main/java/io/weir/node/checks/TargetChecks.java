@@ -208,7 +208,7 @@ final class TargetChecks implements AutoCloseable {
             Set<ProxyTarget> known = new HashSet<>(probes.keySet());
             known.addAll(absent);
             reporter.keep(known);
-            engine.tell(new Event.HealthChanged(
+            engine.report(new Event.HealthChanged(
                     dropped.stream().collect(Collectors.toMap(target -> target, _ -> Optional.empty()))));
         }
         listener.accept(enabledChecks(probes));

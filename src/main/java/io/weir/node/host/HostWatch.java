@@ -99,7 +99,7 @@ public final class HostWatch implements AutoCloseable {
 
     private void awaitNetworkChange() {
         if (changes.await()) {
-            engine.tell(new Event.NetworkChanged());
+            engine.report(new Event.NetworkChanged());
             reportAll();
         }
     }
@@ -138,8 +138,8 @@ public final class HostWatch implements AutoCloseable {
         host.interfaces()
                 .forEach((name, index) ->
                         links.put(name, new Event.Link(index, networks.getOrDefault(name, Set.of()))));
-        engine.tell(new Event.LinksChanged(links));
-        engine.tell(new Event.PathsChanged(replyPaths(targets)));
+        engine.report(new Event.LinksChanged(links));
+        engine.report(new Event.PathsChanged(replyPaths(targets)));
         reportedTargets = targets;
         reportedServers = ServerMacs.servers(engine.snapshot());
         reported.accept(targets);

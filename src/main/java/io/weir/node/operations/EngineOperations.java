@@ -78,7 +78,7 @@ public class EngineOperations implements Operations {
 
     /** Lets source routes use these host names before they resolve. Until then, the routes match no client. */
     public void allowUnresolved(Set<String> hosts) {
-        engine.tell(withoutAddresses(hosts));
+        engine.report(withoutAddresses(hosts));
     }
 
     /** Dry-runs a configuration like {@link #trial(Desired)}, but leaves host names unresolved instead of using DNS. */
@@ -355,7 +355,7 @@ public class EngineOperations implements Operations {
         addresses.values().removeIf(List::isEmpty);
         Event.NamesResolved names = new Event.NamesResolved(addresses);
         if (!addresses.isEmpty()) {
-            engine.tell(names);
+            engine.report(names);
         }
         return names;
     }

@@ -133,7 +133,7 @@ public final class ClusterService implements AutoCloseable {
         if (settings.sharesFlows()) {
             Supplier<Map<Integer, String>> proxyNames = () -> engine.snapshot().proxyNames();
             ShadowTable shadows = dataplane.shadows(proxyNames);
-            ReplicaTargets targets = new ReplicaTargets(engine::tell, shadows::usedAmong);
+            ReplicaTargets targets = new ReplicaTargets(engine::report, shadows::usedAmong);
             shadows.reportUnknown(unknown -> targets.stored(unknown, engine.snapshot()));
             ReplicationThread thread = parts.add(
                     ReplicationThread.start(
@@ -203,7 +203,7 @@ public final class ClusterService implements AutoCloseable {
                                 .map(
                                         peer -> membership.nameOf(peer)
                                                 + " lacks some of this node's connections: it needs the same proxies and targets, and room in :max-connections."
- + " If you have removed a proxy, wait until its connections have ended, or end them with 'weir connections --delete'"));
+ + " If you have removed a proxy, wait until its connections have ended"));
     }
 
     private PeerReadiness askPeers() {

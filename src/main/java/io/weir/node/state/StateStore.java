@@ -132,7 +132,7 @@ public final class StateStore implements AutoCloseable {
             state.draining().clear();
         }
         inheritedDrains.addAll(state.inherited());
-        engine.tell(state.event());
+        engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
             // Create the health file now. Otherwise an early crash would leave pinned BPF maps but no health file. The

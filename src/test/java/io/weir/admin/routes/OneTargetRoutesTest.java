@@ -68,7 +68,7 @@ class OneTargetRoutesTest {
     @Test
     void a_discovered_target_cannot_be_changed_and_the_error_names_its_source() {
         var member = new Listing.Member(Endpoint.of("10.0.0.23", 8080), 100, 0, Optional.empty());
-        rig.engine.tell(new Event.Discovered(Map.of("srv:a", new Listing(List.of(member), Set.of()))));
+        rig.engine.report(new Event.Discovered(Map.of("srv:a", new Listing(List.of(member), Set.of()))));
         rig.operations.replace(
                 ConfigFile.parse(Rig.WEB.replace(":ip \"10.0.0.2\" :port 8080", ":srv \"a\""), "web.edn"));
 

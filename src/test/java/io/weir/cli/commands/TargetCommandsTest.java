@@ -113,8 +113,7 @@ class TargetCommandsTest extends NodeCommandFixture {
         assertThat(run("undrain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(run("drain", FIRST.toString(), "--wait", "--timeout", "1")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString())
-                .startsWith("10.0.0.1:8080 gets no new connections; 0 left, and those at lb-2, lb-3, which are being"
-                        + " counted\n")
+                .startsWith("10.0.0.1:8080 gets no new connections; 0 left so far; still counting at lb-2, lb-3\n")
                 .containsPattern("web +timeout +0 ")
                 .endsWith("\nnot counted yet: the connections at lb-2, lb-3\n");
     }

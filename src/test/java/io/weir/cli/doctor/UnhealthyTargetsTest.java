@@ -99,7 +99,7 @@ class UnhealthyTargetsTest {
                         keys);
         Rig rig = new Rig(Rig.OPEN, "{" + proxies + "}");
         try {
-            rig.engine.tell(new HealthChanged(IntStream.rangeClosed(1, targets)
+            rig.engine.report(new HealthChanged(IntStream.rangeClosed(1, targets)
                     .boxed()
                     .collect(Collectors.toMap(
                             number -> new ProxyTarget("web", Endpoint.of("10.0.0." + number, 80)),

@@ -78,7 +78,7 @@ class RoomCheckTest {
         assertThat(message).startsWith("proxy 'web', route for n").contains(why);
         try (Engine engine =
                 new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
-            engine.tell(new Event.LinksChanged(Map.of("elsewhere0", new Event.Link(2))));
+            engine.report(new Event.LinksChanged(Map.of("elsewhere0", new Event.Link(2))));
             assertThatThrownBy(engine.submit(new Event.Apply(ConfigFile.load(file)))::join)
                     .hasRootCauseMessage(message);
         }

@@ -267,7 +267,7 @@ class CheckResultsTest {
         Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), rig.now);
         Conditions stored = Conditions.NONE.withDrains(Map.of(target(1), drain)).withForced(Map.of(target(2), false));
 
-        rig.engine.tell(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
+        rig.engine.report(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
         rig.apply("web: eth0 80" + THREE);
 
         assertThat(weights()).containsExactly(0, 0, 100);
@@ -282,7 +282,7 @@ class CheckResultsTest {
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {
                     if (method.getName().equals("networkChanged")) {
                         Conditions stored = Conditions.NONE.withForced(Map.of(target(1), false));
-                        engine[0].tell(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
+                        engine[0].report(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
                         engine[0].submit(new Event.Apply(
                                 new Desired(List.of(ProxyText.proxy("web: eth0 80" + TWO)), Settings.DEFAULT)));
                     }

@@ -171,8 +171,8 @@ class ClusterUpdateTest {
     /** Health reports from peers are kept. A drain that arrives later is still applied. */
     @Test
     void disabling_drain_sharing_discards_the_drains_received_from_peers_so_far() {
-        rig.engine.tell(drain(at(1, PEER), Optional.empty()));
-        rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
+        rig.engine.report(drain(at(1, PEER), Optional.empty()));
+        rig.engine.report(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(
                 SELF,
                 Map.of(TARGET, new SharedFact.Health(false, "timeout", at(1, PEER))),
@@ -184,7 +184,7 @@ class ClusterUpdateTest {
         assertThat(rig.engine.snapshot().conditions().drain(TARGET)).isEmpty();
         assertThat(rig.engine.snapshot().conditions().health()).containsKey(TARGET);
 
-        rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
+        rig.engine.report(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(drain(at(2, PEER), Optional.empty()));
         assertThat(drain().state()).isEqualTo(DrainStatus.State.DRAINING);
     }

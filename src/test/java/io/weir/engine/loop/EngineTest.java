@@ -65,7 +65,7 @@ class EngineTest {
         for (int i = 0; i <= Mailbox.CAPACITY; i++) {
             answers.add(rig.engine.submit(new RemoveProxy("nobody")));
         }
-        rig.engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+        rig.engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
 
         assertThat(answers.removeLast().exceptionNow())
                 .isInstanceOfSatisfying(
@@ -219,10 +219,10 @@ class EngineTest {
     @Test
     void the_engine_queue_keeps_only_the_latest_interface_list_but_all_dns_results() {
         rig.apply("web: eth0 80 tcp -> 10.0.0.1:80; a.example -> 10.0.0.2:80; b.example -> 10.0.0.2:80");
-        rig.engine.tell(names("a.example", "192.0.2.1"));
-        rig.engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
-        rig.engine.tell(names("b.example", "192.0.2.2"));
-        rig.engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(7))));
+        rig.engine.report(names("a.example", "192.0.2.1"));
+        rig.engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+        rig.engine.report(names("b.example", "192.0.2.2"));
+        rig.engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(7))));
         rig.engine.runOnce(rig.now);
 
         assertThat(rig.dataplane.routes).hasSize(2);

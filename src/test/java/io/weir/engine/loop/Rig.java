@@ -123,7 +123,7 @@ final class Rig {
     }
 
     void tell(Fact fact) {
-        engine.tell(fact);
+        engine.report(fact);
         engine.runOnce(now);
     }
 

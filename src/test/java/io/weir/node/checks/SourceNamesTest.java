@@ -67,7 +67,7 @@ class SourceNamesTest {
                         Optional.of(cache),
                         NoSources.of(engine),
                         DsrCheckRouter.NONE)) {
-            engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             new EngineOperations(engine, probes.start(DESIRED, Set.of()), () -> {}).apply(DESIRED);
             Await.until("the cache has both names", () -> cache.toFile().length() > 20);
             return engine.snapshot().proxies().getFirst().routes().getFirst().prefixes();

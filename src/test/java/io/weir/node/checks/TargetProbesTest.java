@@ -75,7 +75,7 @@ class TargetProbesTest {
     @BeforeEach
     void listen() throws IOException {
         server = new ServerSocket(0, 50, InetAddress.ofLiteral(LIVE));
-        engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+        engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
     }
 
     @AfterEach
@@ -316,7 +316,7 @@ class TargetProbesTest {
 
     private void discover(Endpoint target) {
         Listing listing = new Listing(List.of(new Listing.Member(target, 100, 0, Optional.empty())), Set.of());
-        engine.tell(new Event.Discovered(Map.of("srv:a", listing)));
+        engine.report(new Event.Discovered(Map.of("srv:a", listing)));
         await(() -> targets().getFirst().endpoint().equals(Optional.of(target))
                 && engine.state().checks().awaitsFirstCheck(new ProxyTarget("web", target)));
     }

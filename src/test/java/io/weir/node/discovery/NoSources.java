@@ -13,6 +13,6 @@ public final class NoSources {
 
     public static Discovery of(Engine engine) {
         return new Discovery(
-                engine::tell, _ -> new CompletableFuture<>(), Optional.empty(), Path.of("/dev/null/none"), engine::now);
+                engine::report, _ -> new CompletableFuture<>(), Optional.empty(), Path.of("/dev/null/none"), engine::now);
     }
 }

@@ -169,7 +169,7 @@ class ConnectionsTest {
     void statistics_are_read_from_the_data_path_counters() {
         counted.put(1, 3, 10);
         counted.connect(1, 1, 8, 3);
-        engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+        engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
         operations.apply(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :port 80}"
                         + " :default-target {:ip \"10.0.0.1\" :port 8080}}]}",
@@ -206,7 +206,7 @@ class ConnectionsTest {
 
     @Test
     void statistics_can_be_enabled_and_disabled_at_run_time() {
-        engine.tell(new Event.LinksChanged(Map.of())); // the engine needs the interface list before it starts
+        engine.report(new Event.LinksChanged(Map.of())); // the engine needs the interface list before it starts
         operations.apply(new Desired(List.of(), Settings.DEFAULT));
         stats.enable(true);
         assertThat(operations.status().settings().map(Settings::statsEnabled)).contains(true);

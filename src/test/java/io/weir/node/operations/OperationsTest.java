@@ -63,7 +63,7 @@ class OperationsTest {
     @BeforeEach
     void start() {
         engine.start();
-        engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
+        engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
         loadBalancer.apply(new Desired(List.of(proxy("web", 80)), Settings.DEFAULT));
     }
 

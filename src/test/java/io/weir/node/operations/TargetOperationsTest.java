@@ -52,7 +52,7 @@ class TargetOperationsTest {
     @BeforeEach
     void start() {
         engine.start();
-        engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+        engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
         loadBalancer.apply(desired());
     }
 

@@ -44,7 +44,7 @@ abstract class RebalanceFixture {
 
     /** Reports the same check result for these targets in one event. */
     void report(HealthTrack.Status status, int... targets) {
-        rig.engine.tell(new Event.HealthChanged(IntStream.of(targets)
+        rig.engine.report(new Event.HealthChanged(IntStream.of(targets)
                 .mapToObj(number -> new ProxyTarget("web", target(number)))
                 .collect(Collectors.toMap(
                         target -> target, _ -> Optional.of(new Event.HealthChanged.Checked(status, ""))))));

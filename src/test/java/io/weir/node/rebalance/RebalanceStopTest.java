@@ -118,7 +118,7 @@ class RebalanceStopTest extends RebalanceFixture {
         rig.engine.close();
         assertThat(table()).isNotEqualTo(before);
         try (Engine next = new Engine(rig.dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
-            next.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            next.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             next.submit(new Event.Apply(desired)).join();
             assertThat(table()).isEqualTo(before);
         }

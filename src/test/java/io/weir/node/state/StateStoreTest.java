@@ -97,7 +97,7 @@ class StateStoreTest {
             nodes.add(this);
             store = new StateStore(decisions(), observations(), origin, engine, Optional.empty());
             store.restore(desired, Optional.of(dataplane.read()).filter(_ -> store.isInherited()), _ -> List.of());
-            engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
+            engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
             command(new Event.Apply(desired));
             store.start();
         }
@@ -110,7 +110,7 @@ class StateStoreTest {
         }
 
         void found(int port, Status status) {
-            engine.tell(new Event.HealthChanged(Map.of(
+            engine.report(new Event.HealthChanged(Map.of(
                     target(port), Optional.of(new Checked(status, status == Status.HEALTHY ? "" : "HTTP 500\nend")))));
             engine.runOnce(now);
             store.flush();
