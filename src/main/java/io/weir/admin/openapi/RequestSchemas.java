@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.openapi;
 
-import java.util.EnumSet;
-import io.weir.admin.routes.RevisionRoutes;
-import io.weir.admin.routes.ClusterRoutes;
 import static io.weir.config.schema.JsonSchema.object;
 import static io.weir.config.schema.JsonSchema.type;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.routes.ClusterRoutes;
+import io.weir.admin.routes.RevisionRoutes;
 import io.weir.admin.views.ApiJson;
 import io.weir.config.keys.HealthCheckKeys;
 import io.weir.config.schema.SettingLimits;
 import io.weir.model.ControlPlane;
 import io.weir.model.HealthCheck;
 import io.weir.model.PortRange;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +72,10 @@ final class RequestSchemas {
         keys.put("parent", text("Number or id of the base revision; the request is refused unless that is the newest"));
         keys.put(
                 "confirm-sec",
-                integer(1, RevisionRoutes.MAX_CONFIRM_SEC, "Roll the revision back after this time unless it is confirmed"));
+                integer(
+                        1,
+                        RevisionRoutes.MAX_CONFIRM_SEC,
+                        "Roll the revision back after this time unless it is confirmed"));
         return object(keys, List.of("text"));
     }
 

@@ -207,7 +207,8 @@ public final class SetupFiles {
         warnings.addAll(SourceWarnings.outsideSubnet(desired, services.network()));
         List<IpAddress> defaultSources = desired.settings().sourceAddresses();
         for (Proxy proxy : desired.proxies()) {
-            if (servesImportedFile() && !proxy.sourceAddresses(desired.settings()).containsAll(defaultSources)) {
+            if (servesImportedFile()
+                    && !proxy.sourceAddresses(desired.settings()).containsAll(defaultSources)) {
                 warnings.add("warning: --source-address does not apply to " + proxy.name()
                         + (proxy.translatesSource()
                                 ? ", which has its own :source-addresses: remove them from "

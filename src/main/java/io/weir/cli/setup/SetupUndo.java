@@ -103,7 +103,8 @@ public final class SetupUndo {
                 .filter(daemon -> record.copies().containsKey(fileOf(daemon)))
                 .toList();
         daemons.forEach(daemon -> before.add(List.of("systemctl", "stop", daemon)));
-        if (record.program().isPresent() || original(etc.resolve("weir/weir.edn")).isEmpty()) {
+        if (record.program().isPresent()
+                || original(etc.resolve("weir/weir.edn")).isEmpty()) {
             before.add(List.of("systemctl", "disable", "--now", "weir"));
             before.add(List.of("weir", "detach", "--force"));
         } else {

@@ -198,12 +198,10 @@ public final class ClusterService implements AutoCloseable {
         return peers.inService().stream()
                 .flatMap(peer -> takeoverObstacle(peer).stream())
                 .findFirst()
-                .or(
-                        () -> peers.lacking(membership.self())
-                                .map(
-                                        peer -> membership.nameOf(peer)
-                                                + " lacks some of this node's connections: it needs the same proxies and targets, and room in :max-connections."
- + " If you have removed a proxy, wait until its connections have ended"));
+                .or(() -> peers.lacking(membership.self())
+                        .map(peer -> membership.nameOf(peer)
+                                + " lacks some of this node's connections: it needs the same proxies and targets, and room in :max-connections."
+                                + " If you have removed a proxy, wait until its connections have ended"));
     }
 
     private PeerReadiness askPeers() {

@@ -65,8 +65,7 @@ class DashboardFilesTest {
             assertThat(head.statusCode()).isEqualTo(200);
             assertThat(head.body()).isEmpty();
             assertThat(rig.get("/dashboard/none.js").statusCode()).isEqualTo(404);
-            assertThat(rig.get("/dashboard/..%2fDashboard.class").statusCode())
-                    .isEqualTo(404);
+            assertThat(rig.get("/dashboard/..%2fDashboard.class").statusCode()).isEqualTo(404);
         }
     }
 

@@ -13,6 +13,10 @@ public final class NoSources {
 
     public static Discovery of(Engine engine) {
         return new Discovery(
-                engine::report, _ -> new CompletableFuture<>(), Optional.empty(), Path.of("/dev/null/none"), engine::now);
+                engine::report,
+                _ -> new CompletableFuture<>(),
+                Optional.empty(),
+                Path.of("/dev/null/none"),
+                engine::now);
     }
 }
