@@ -91,14 +91,14 @@ final class BucketRequests {
         unknown.put(fingerprint);
     }
 
-    /** Forgets that a flow had an unknown proxy or target, because the flow has ended or will be stored again. */
+    /** Removes a closed or updated flow from {@link #unknown}. The caller must check an updated flow again. */
     void changed(long fingerprint) {
         if (unknown.size() > 0) {
             unknown.remove(fingerprint);
         }
     }
 
-    /** Frees the off-heap memory of the flow hashes. */
+    /** Empties {@link #unknown} and frees its off-heap memory. Call this before discarding this object. */
     void forgetUnknown() {
         unknown.clear();
     }

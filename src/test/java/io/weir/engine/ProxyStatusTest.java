@@ -29,7 +29,7 @@ class ProxyStatusTest {
     private static final List<List<TargetStatus>> GROUPS = List.of(group(1), group(1), group(2), group(1, 1));
 
     @Test
-    void two_statuses_have_the_same_weights_if_their_targets_have_them_in_the_same_order() {
+    void the_weights_of_two_statuses_are_compared_in_target_order() {
         Seed.times(2000, random -> {
             ProxyStatus one = status(random);
             ProxyStatus other = status(random);

@@ -9,7 +9,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a backup reports that it cannot take over all of the master's flows. That blocks {@code weir standby}. */
+/** A backup cannot take over flows to a target that it lacks. Tests how long such flows block {@code weir standby}. */
 class UnknownTargetTest {
 
     private static final String UNKNOWN = "10.1.0.9:8080";

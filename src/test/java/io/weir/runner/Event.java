@@ -34,7 +34,7 @@ record Event(Kind kind, String text) {
         return Optional.empty();
     }
 
-    /** Makes text safe to print, so that a quoted event is not counted. */
+    /** Removes the event marker, so that the text cannot be mistaken for an event. */
     static String quote(String text) {
         return text.replace(MARKER, "");
     }

@@ -41,7 +41,7 @@ public record Runner(List<String> workerCommand, Report report) {
         Schedule schedule = new Schedule(findClasses(selection));
         CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> cancel(schedule, succeeded)));
-        // The launcher's shell does not forward a signal that kills it.
+        // Exit if the launcher's shell is killed, because the shell does not forward the signal.
         ProcessHandle.current().parent().ifPresent(shell -> shell.onExit().thenRun(() -> System.exit(1)));
         try {
             new Runner(command, report).run(schedule);

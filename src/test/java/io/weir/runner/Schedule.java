@@ -20,7 +20,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 final class Schedule {
 
     /**
-     * The longest classes, in the order in which they start. SystemTest starts six nodes at once, and the next two
+     * The slowest classes, in the order in which they start. SystemTest starts six nodes at once, and the next two
      * classes leave it enough CPU time for that.
      */
     private static final List<String> LONGEST =
@@ -43,7 +43,7 @@ final class Schedule {
         if (hasTag(type, "lab")) {
             return LONGEST.size();
         }
-        // The cluster's tests wait for gossip timers, so they would leave the CPUs idle at the end of the run.
+        // Cluster tests follow the lab tests. They wait for gossip timers, so running them last would leave CPUs idle.
         return LONGEST.size() + (type.getName().startsWith("io.weir.cluster.") ? 1 : 2);
     }
 

@@ -29,7 +29,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
  * Runs test classes in this JVM, and prints an {@link Event} for each result. The classes are named in the arguments
- * or, without arguments, on the lines of file descriptor 3. The exit code is 0 if a test passed and none failed.
+ * or else read from file descriptor 3, one per line. The exit code is 0 if a test passed and none failed.
  *
  * <p>The system property {@code weir.tests} holds a {@link Selection}, and {@code weir.excluded} holds the
  * comma-separated tags to leave out.

@@ -61,7 +61,7 @@ final class WorkerProcess {
         output = queue;
     }
 
-    /** Returns null after the JVM has exited. End of file may never come, as child processes can inherit the pipe. */
+    /** Returns the next line, or null after the JVM's exit. EOF may never come if a child process holds the pipe. */
     private String readLine() throws InterruptedException {
         while (true) {
             boolean hasExited = !process.isAlive();
@@ -72,7 +72,7 @@ final class WorkerProcess {
         }
     }
 
-    /** Ends the worker's input, and gives the shutdown hooks of the tests time to clean up. */
+    /** Closes the worker's input so that it exits. Kills it if its shutdown hooks take too long. */
     void stop() throws IOException, InterruptedException {
         if (process != null) {
             process.getOutputStream().close();

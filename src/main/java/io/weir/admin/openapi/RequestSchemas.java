@@ -89,7 +89,7 @@ final class RequestSchemas {
         return object(keys, List.of("proxy", "target", "fact"));
     }
 
-    /** Returns a copy of the schema that a health check's key has in the configuration, including its limits. */
+    /** Returns a copy of the configuration schema of one health check key, including its limits. */
     private static ObjectNode checkKey(String name) {
         return (ObjectNode) ApiJson.node(HealthCheckKeys.STRUCTURE.definition()).requiredAt("/properties/" + name);
     }

@@ -144,7 +144,7 @@ public final class Demo implements AutoCloseable {
                 """.formatted(SERVER_PORT, name, vip, server.apply(1), server.apply(2), server.apply(3));
     }
 
-    /** Waits for the log line, because the ready file still says "ready" after the previous process was killed. */
+    /** Starts Weir and waits until it logs that it is ready. A killed process leaves a stale ready file. */
     private DemoProcess startWeir() {
         DemoProcess weir = DemoProcess.start(DemoNetwork.BALANCER, List.of("run", "-c", config.toString()));
         weir.await(line -> line.contains(" " + LogLines.READY));

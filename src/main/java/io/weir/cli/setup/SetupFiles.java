@@ -194,7 +194,7 @@ public final class SetupFiles {
                 .map(address -> "--source-address: " + address + " belongs to a backend: name a free address");
     }
 
-    /** False if {@code keys} is present: this host then joins a cluster, whose configuration may differ. */
+    /** Whether Weir will run the imported file. A host that joins a cluster may get another configuration. */
     private boolean servesImportedFile() {
         return replacedProgram.isPresent() && keys.isEmpty();
     }

@@ -131,7 +131,7 @@ public final class ShadowTable implements Shadows {
         return new Result(stored[0], kept, refused, unknown);
     }
 
-    /** Avoids a stream, which is slow without the C2 compiler. Without source NAT, this checks every flow. */
+    /** Uses a loop, because this may check every replicated flow, and streams are slow without the C2 compiler. */
     private static boolean hasSourceNat(List<FlowRecord> flows) {
         for (FlowRecord flow : flows) {
             if (flow.source().isPresent()) {

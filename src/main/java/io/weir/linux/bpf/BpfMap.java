@@ -47,7 +47,7 @@ public final class BpfMap implements AutoCloseable {
      */
     private static final int ENTRIES_PER_BATCH = 4096;
 
-    /** Most hash maps are nearly empty, and clearing a large buffer for them would take as long as reading them. */
+    /** Small, because most hash maps are nearly empty. Zeroing a large buffer would take as long as reading them. */
     private static final int ENTRIES_IN_FIRST_BATCH = 128;
 
     private final Descriptor descriptor;

@@ -86,7 +86,7 @@ final class ConnectionPages {
         }
     }
 
-    /** Takes the newest match. An older one may come from an earlier query, and lack the connections opened since. */
+    /** Takes the newest matching listing, because an older listing may lack recently opened connections. */
     private synchronized Optional<Listing> take(ConnectionFilter filter, Cursor after) {
         Optional<CachedListing> found = cache.reversed().stream()
                 .filter(cached ->

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Tests the order of writes for overlapping routes and listeners. A wider one must never get another's clients. */
+/** Tests the order of writes for overlapping routes and listeners. The most specific match must always win. */
 class ImageDiffTest {
 
     private static final Image EMPTY = Image.empty(new Image.Parameters(Settings.DEFAULT.timeouts(), false, false, 0));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Walks maps whose sizes are near the ends of the first batch (128 entries) and of the second (4,096 more). */
+/** Tests map sizes near the batch boundaries. The first batch holds 128 entries, and the second 4,096. */
 @KernelTest
 class MapWalkTest {
 
