@@ -100,14 +100,14 @@ final class FactNode implements Process {
                         return host.offer(peer, Lane.FACTS, frame);
                     }
                 },
-                new EngineFactListener(host.id(), NodeId::name, this::tell, OwnChecks::new),
+                new EngineFactListener(host.id(), NodeId::name, this::report, OwnChecks::new),
                 host.random(),
                 readClock());
     }
 
-    private void tell(ClusterUpdate news) {
+    private void report(ClusterUpdate update) {
         hasMail = true;
-        engine.report(news);
+        engine.report(update);
     }
 
     FactExchange exchange() {

@@ -33,7 +33,7 @@ public final class FoldingNode {
         this.mail = new PeerUpdates(outbox);
     }
 
-    public void tell(Fact fact) {
+    public void report(Fact fact) {
         mailbox.put(fact);
     }
 
@@ -45,8 +45,8 @@ public final class FoldingNode {
     public void turn(List<Command> commands, Optional<Map<ProxyTarget, Long>> connections, long now) {
         List<Fact> facts = new ArrayList<>(mailbox.takeFacts());
         for (Fact fact : facts) {
-            if (fact instanceof ClusterUpdate news) {
-                state = StateFold.fold(state, news.counting(connections.orElse(Map.of())), now);
+            if (fact instanceof ClusterUpdate update) {
+                state = StateFold.fold(state, update.counting(connections.orElse(Map.of())), now);
             }
         }
         mail.begin(state.conditions());
