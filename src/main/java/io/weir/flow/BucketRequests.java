@@ -128,6 +128,9 @@ final class BucketRequests {
         wanted.andNot(buckets);
         unknown.begin();
         unknown.sweep(buckets); // directly after begin(), this removes every flow in these buckets
+        if (unknown.size() == 0) {
+            unknown.clear(); // sweep() frees no memory
+        }
         refused.granted(buckets);
         contested.granted(buckets);
     }

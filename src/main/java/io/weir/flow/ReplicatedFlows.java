@@ -266,7 +266,7 @@ final class ReplicatedFlows {
             if (!change.open() && owners.isOwn(change.flow())) {
                 applySkippedCloseFlags(changes, fingerprints, i, late, now);
             }
-            requests.changed(fingerprints[i]);
+            requests.changed(fingerprints[i]); // must follow the call above, which may store the flow again
             if (!change.open()) {
                 closed.add(change.flow());
                 continue;
