@@ -30,7 +30,7 @@ final class Aliases {
         this.isMember = isMember;
     }
 
-    /** Records the advertised address of the node that answered at a dialed address. */
+    /** Records that this node connected to {@code called}, and reached a peer that advertises {@code own}. */
     synchronized void answered(PeerAddress called, PeerAddress own, long now) {
         aliases.remove(called);
         if (!own.equals(called)) {

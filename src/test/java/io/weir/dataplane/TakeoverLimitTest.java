@@ -29,7 +29,7 @@ class TakeoverLimitTest extends TakeoverFixture {
 
     @Test
     @Order(1)
-    void a_new_connection_limit_is_refused_if_it_is_below_the_current_flow_count() throws Exception {
+    void the_connection_limit_cannot_be_lowered_below_the_current_flow_count() throws Exception {
         start(XdpMode.TC);
         for (int i = 0; i < 3; i++) {
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));

@@ -148,7 +148,7 @@ class DoctorSourceAddressTest {
         Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
     }
 
-    /** The routed addresses file lists the addresses that the network routes to this host. */
+    /** A runtime file records which addresses are currently routed to this host. */
     @Test
     void doctor_skips_a_source_address_if_the_routed_addresses_file_is_missing_or_invalid() throws IOException {
         reject("ip saddr " + SOURCE);

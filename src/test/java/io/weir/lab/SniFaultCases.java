@@ -166,7 +166,7 @@ abstract class SniFaultCases {
             }
             long answered = sni.weir.verdict("syn_answered") - answeredBefore - handshakes;
             // Weir must not store the flood's SYNs in its table of pending ClientHellos. To prove that, the flood must
-            // have more SYNs than the table can hold. One batch of SYNs is enough, even on a slow machine.
+            // have more SYNs than the table can hold. The generator always sends at least that many.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",

@@ -129,8 +129,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // In "text", the included lines replace the include directive, so comment the directive out. There is one
-        // exception: if macros are not expanded, keep a directive that is not of the simple form "include FILE".
+        // The included lines are copied into "text", so turn the include directive into a comment. Without macro
+        // expansion, do that only for the simple form "include FILE".
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

@@ -41,7 +41,7 @@ public final class SnapshotBuilder {
             List<RoutePart.OfSource> routes,
             List<RoutePart.OfName> sniRoutes,
             Optional<ProxyPart> before) {
-        // Keep the list of unchanged routes, so that comparisons of snapshots can skip it by identity.
+        // If the routes have not changed, reuse the same list object, which makes snapshots quick to compare.
         boolean hasSameRoutes = before.isPresent() && before.get().routes() == routes;
         return new ProxyStatus(
                 proxy,

@@ -155,8 +155,8 @@ final class Firewall {
     /**
      * Finds out what a base chain does with the packet. The chain's policy applies if no rule decides.
      *
-     * @param wanted the outcome that the caller wants to prove, ACCEPTED or DROPPED. Some rules cannot be evaluated,
-     *     and this outcome is returned only if those rules cannot change it
+     * @param wanted the outcome that the caller wants to prove, ACCEPTED or DROPPED. The method returns
+     *     {@code wanted} only if the rules that Weir cannot evaluate make no difference
      */
     private Outcome evaluate(JsonNode chain, FirewallPacket packet, Outcome wanted) {
         Outcome outcome = new FirewallWalk(rules, packet, wanted)

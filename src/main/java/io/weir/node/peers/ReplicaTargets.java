@@ -45,8 +45,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
      * Asks the engine to add the targets of these replicated flows to the data path's target map.
      *
      * <p>Skips the flows of proxies with {@code :on-unhealthy :reset}. These proxies reset connections to any target
-     * that is not in their target list. So adding the target would get the flow reset right after a takeover. Without
-     * the target, the flow only stalls, and can continue once this node discovers the target.
+     * that is not in their target list. If the target had an index, the flow would be reset right after a takeover.
+     * Without an index, the flow only stalls, and can continue once this node discovers the target.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();

@@ -124,7 +124,7 @@ class ConnectionPrinterTest {
 
     @ParameterizedTest
     @CsvSource({"404, true", "429, false", "500, false", "503, false"})
-    void a_long_list_falls_back_to_full_pages_only_if_the_compact_path_is_not_found(int status, boolean fallsBack)
+    void the_older_endpoint_is_used_only_if_the_compact_endpoint_returns_404(int status, boolean fallsBack)
             throws IOException {
         HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
