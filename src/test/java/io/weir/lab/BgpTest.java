@@ -300,10 +300,14 @@ class BgpTest {
     @Test
     @Tag("slow")
     void standby_is_refused_only_while_a_proxy_that_the_peer_lacks_has_open_connections() throws Exception {
-        try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE)) {
+        try (RoutedCluster cluster = new RoutedCluster(PREFIX, 2, DIRECT_RETURN)) {
+            // In direct server return, the record of a closed connection stays for the idle timeout.
+            cluster.edit(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :connection-timeout-sec 5"));
+            cluster.edit(TWO, text -> text.replace(":name \"web\"", ":name \"other\""));
+            cluster.start(ONE);
+            cluster.awaitRoutes(ONE);
             try (CheckingClient client = CheckingClient.start(cluster.rack())) {
                 client.hold(CONNECTIONS);
-                cluster.edit(TWO, text -> text.replace(":name \"web\"", ":name \"other\""));
                 cluster.start(TWO);
                 cluster.awaitRoutes(ONE, TWO);
 
@@ -312,7 +316,7 @@ class BgpTest {
             }
             Await.until(
                     "the closed connections no longer block standby",
-                    Duration.ofMinutes(2),
+                    Duration.ofMinutes(1),
                     () -> cluster.api(ONE, "POST", "standby").contains("the VIPs have left it"));
         }
     }
