@@ -54,7 +54,7 @@ public final class DataPath implements AutoCloseable {
      */
     static final int LONGEST_MADE = 1600;
 
-    private static final byte POISON = (byte) 0xa5;
+    static final byte POISON = (byte) 0xa5;
 
     private final Surroundings surroundings;
     private final BpfObjects objects;
@@ -105,6 +105,17 @@ public final class DataPath implements AutoCloseable {
     /** Sets whether the programs' scratch memory is filled with junk before each packet. */
     public void poison(boolean poisons) {
         poisoned = poisons;
+    }
+
+    /** Runs packets without overwriting the scratch memory between them. */
+    void withoutPoison(Runnable packets) {
+        boolean wasPoisoned = poisoned;
+        poisoned = false;
+        try {
+            packets.run();
+        } finally {
+            poisoned = wasPoisoned;
+        }
     }
 
     /**

@@ -13,13 +13,16 @@ import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.engine.image.ServiceOptions.ProxyOptions;
+import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Cidr;
 import io.weir.packet.Counters.Count;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Test cases for choosing a target: round robin, least connections, access lists and session persistence. */
@@ -71,6 +74,25 @@ final class PoolRows {
                             resets(story, 2, TARGET);
                             opens(story, 6, TARGET);
                         }),
+                Row.of("least connections finds the idle target at each position of a pool of 20", story -> {
+                    pool(story, LEAST, TARGET);
+                    int idle = Setup.index(TARGET, story.family());
+                    for (int position = 0; position < 20; position++) {
+                        // The data path compares the targets in the order of their indices.
+                        int first = idle - position;
+                        List<Integer> slots = IntStream.range(0, 1000)
+                                .mapToObj(slot -> first + slot % 20)
+                                .toList();
+                        story.node(setup -> setup.withSlots(new Slice(Setup.GROUP, story.family()), slots));
+                        try (MappedArray loads =
+                                story.path().objects().map(MapShape.LOADS).map()) {
+                            for (int index : slots.subList(0, 20)) {
+                                loads.writeInt(index, PoolAbi.Load.ACTIVE.offset(), index == idle ? 0 : 100);
+                            }
+                        }
+                        opens(story, 1 + position, TARGET);
+                    }
+                }),
                 Row.of("a proxy's own timeout for UDP ends a flow that was not answered", story -> {
                     pool(story, TURNS.withOptions(new ProxyOptions(0, 5, 0, 0, 0, 0, false)), TARGET, OTHER_TARGET);
                     Packet datagram = story.udp(CLIENT, VIP);

@@ -12,6 +12,7 @@ final class Rows {
         return Stream.of(
                         HandshakeRows.all(),
                         FlowRows.all(),
+                        FastPathRows.all(),
                         ClosingRows.all(),
                         GuestRows.all(),
                         LeavingRows.all(),

@@ -4,6 +4,7 @@ package io.weir.packet;
 import io.weir.model.IpAddress.Family;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Identifies the targets of one group in one address family. */
 public record Slice(int group, Family family) {
@@ -25,6 +26,9 @@ public record Slice(int group, Family family) {
                 members.add(target);
             }
         }
-        return members;
+        return Stream.concat(members.stream(), taking ? table.stream() : Stream.empty())
+                .distinct()
+                .sorted()
+                .toList();
     }
 }

@@ -131,8 +131,9 @@ public final class Story {
         return tcp(from, to, SYN | ACK, TARGET_ISN, CLIENT_ISN + 1);
     }
 
+    /** Returns a datagram that is long enough for XDP, which leaves packets shorter than a TCP segment to TC. */
     public Packet udp(Role from, Role to) {
-        return udp(from, to, 5);
+        return udp(from, to, 13);
     }
 
     public Packet udp(Role from, Role to, int bytes) {
