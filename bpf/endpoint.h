@@ -95,12 +95,12 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
  * 2. The client runs on this host and uses the VIP as its source address. No other server could answer this client: a
  *    reply to the VIP would never leave that server's host.
  */
-__noinline bool is_for_own_server(hook_context *context, struct packet *packet)
+static __always_inline bool is_for_own_server_inline(hook_context *context, const struct packet *packet)
 {
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
 	struct server_mac key = {};
 
-	if (!packet || !ethernet)
+	if (!ethernet)
 		return false;
 	if (packet->interface == LOOPBACK_INTERFACE)
 		return same_address(packet->key.source, packet->key.destination);
@@ -108,6 +108,11 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 	__builtin_memcpy(key.mac, ethernet->h_source, sizeof(key.mac));
 	key.family = packet->family;
 	return bpf_map_lookup_elem(&server_macs, &key);
+}
+
+__noinline bool is_for_own_server(hook_context *context, struct packet *packet)
+{
+	return packet && is_for_own_server_inline(context, packet);
 }
 
 /*

@@ -25,7 +25,7 @@
 #define RENEWALS_A_SECOND 4
 
 /*
- * Packs the fields that is_up_to_date() compares into one word. Saving each field in its own variable would exceed the
+ * Packs the fields that read_datagram_record() compares into one word. Saving each field in its own variable would exceed the
  * BPF stack limit.
  */
 static __always_inline __u64 record_summary(const struct flow *flow)
@@ -42,14 +42,13 @@ static __always_inline __u64 record_summary(const struct flow *flow)
  * "entry", and this function overwrites it with the stored record. Returns false if the stored record is missing,
  * different or due for renewal.
  */
-__noinline bool read_datagram_record(struct flow_entry *entry)
+static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {
-	const struct flow_bucket *bucket = entry ? bucket_find(entry->home.bucket) : NULL;
-	const struct settings *settings = settings_find();
+	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
 	const __u64 ways = bucket ? tagged_ways(bucket, entry->home.tag) : 0;
 	__u64 fresh;
 
-	if (!ways || !settings)
+	if (!ways)
 		return false;
 	fresh = record_summary(&entry->flow);
 	entry->id = flow_id(entry->home.bucket, first_way(ways));
@@ -96,6 +95,33 @@ static __always_inline void locate_datagram_record(struct flow_entry *entry, con
 	entry->flow.family = packet->family;
 }
 
+/* "mode" must be a constant, so that the compiler leaves out the code for the other modes. */
+static __always_inline bool rewrite_datagram(hook_context *context, const struct packet *packet,
+					     const struct flow_entry *entry, const struct hop *hop, enum flow_mode mode)
+{
+	struct rewrite rewrite;
+
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, mode);
+	return mode_keeps_addresses(mode) ? mode_forward_fast(context, packet, &rewrite, hop) :
+					    rewrite_packet(context, packet, &rewrite, hop, 0);
+}
+
+/* Sends a datagram to the target of the flow in "entry", and returns the verdict. */
+static __always_inline int send_to_target(hook_context *context, const struct packet *packet,
+					  const struct flow_entry *entry, struct target_counters *counters)
+{
+	bool is_rewritten;
+
+	count_traffic(counters, flow_proxy(&entry->flow), entry->flow.target, DIRECTION_FORWARD, packet->bytes);
+	if (mode_keeps_addresses(entry->flow.mode))
+		is_rewritten = rewrite_datagram(context, packet, entry, &counters->hop, MODE_DSR);
+	else if (mode_translates_source(&entry->flow))
+		is_rewritten = rewrite_datagram(context, packet, entry, &counters->hop, MODE_FULL_NAT);
+	else
+		is_rewritten = rewrite_datagram(context, packet, entry, &counters->hop, MODE_NAT);
+	return send_rewritten(is_rewritten, context, &counters->hop);
+}
+
 /* Forwards a datagram on the fast path. Returns an XDP verdict, or an enum fast_result such as SLOW_PATH. */
 static __always_inline int send_datagram(hook_context *context, const struct packet *packet, struct scratch *scratch,
 					 const struct service *service, const struct settings *settings)
@@ -123,8 +149,8 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	    !fits_with_tunnel(packet, &entry->flow, &counters->hop))
 		return SLOW_PATH;
 	if (!mode_keeps_addresses(entry->flow.mode))
-		inserted = insert_first(entry);
-	if (inserted == FIRST_REFUSED && !read_datagram_record(entry))
+		inserted = insert_first(entry, settings);
+	if (inserted == FIRST_REFUSED && !read_datagram_record(entry, settings))
 		return SLOW_PATH;
 	/*
 	 * Advance the round robin counter. An atomic increment would be slower and would not help: if two CPUs have
@@ -133,67 +159,31 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	if (turn)
 		++*turn;
 	if (inserted == FIRST_NEEDS_PORT)
-		return continue_with_port_search(scratch, packet, service);
+		return continue_with_port_search(scratch, service);
 	return send_to_target(context, packet, entry, counters);
 }
 
-/*
- * Looks up a listener for exactly this VIP and port, which is the common case of listener_find(). If the result is
- * NULL, another kind of listener may still match.
- */
-static __always_inline const struct service *listener_of_vip(const struct packet *packet,
-							     const struct settings *settings)
-{
-	struct service_key key = { .port = packet->key.destination_port,
-				   .protocol = IPPROTO_UDP,
-				   .family = packet->family };
-
-	__builtin_memcpy(key.address, packet->key.destination, sizeof(key.address));
-	return settings->flags & SETTINGS_RETIRING ? NULL : bpf_map_lookup_elem(&services, &key);
-}
-
-/*
- * Parses and forwards a datagram. Returns an XDP verdict or an enum fast_result. "family" is a compile-time constant.
- *
- * For speed, the packet is parsed into a local variable, which the compiler can keep in registers. It is copied to
- * scratch->packet only when needed, because global BPF functions take a pointer to memory.
- */
-static __always_inline int forward_datagram(hook_context *context, struct scratch *scratch, enum family family)
+/* Forwards a datagram if its listener has :per-datagram. Returns an XDP verdict or an enum fast_result. */
+__noinline int forward_datagram(hook_context *context, __u32 family)
 {
 	const struct settings *settings = settings_find();
-	struct packet packet = { .interface = context->ingress_ifindex };
+	struct scratch *scratch = scratch_find();
 	const struct service *service;
+	struct packet *packet;
 
-	if (!scratch || !settings || needs_slow_opening(packet.interface, settings) ||
-	    !parse_plain_family(context, &packet, family) || !is_udp(&packet) || from_target_port(&packet.key))
+	if (!scratch || !settings)
 		return FAST_FLOW;
-	/*
-	 * Avoid copying the packet to scratch->packet in the most common case: an IPv4 datagram for a NAT listener that
-	 * has a VIP and no access rules.
-	 */
-	service = family == FAMILY_V4 ? listener_of_vip(&packet, settings) : NULL;
-	if (!service || !mode_is_plain_listener(service) || service->flags & SERVICE_MAY_DENY) {
-		scratch->packet = packet;
-		service = service ?: listener_find(&scratch->packet);
-	}
+	packet = &scratch->packet;
+	if (family == FAMILY_V4 ? !read_opening_packet(context, packet, FAMILY_V4, DIRECTION_FORWARD, settings) :
+				  !read_opening_packet(context, packet, FAMILY_V6, DIRECTION_FORWARD, settings))
+		return FAST_FLOW;
+	service = listener_find(packet);
 	if (!service || !(service->flags & SERVICE_PER_DATAGRAM) || !mode_has_fast_syn(service))
 		return FAST_FLOW;
-	if ((service->flags & SERVICE_MAY_DENY && is_denied(&scratch->packet, (struct service *)service)) ||
-	    bypasses_listener(context, &scratch->packet, service))
+	if ((service->flags & SERVICE_MAY_DENY && is_denied(packet, (struct service *)service)) ||
+	    bypasses_listener(context, packet, service))
 		return SLOW_PATH;
-	/* IPv6 addresses are too large to stay in registers, so IPv6 uses the copy in scratch->packet. */
-	return send_datagram(context, family == FAMILY_V4 ? &packet : &scratch->packet, scratch, service, settings);
-}
-
-/* Each address family has its own function, because one function for both would exceed the BPF stack limit. */
-__noinline int forward_datagram_v4(hook_context *context, struct scratch *scratch)
-{
-	return forward_datagram(context, scratch, FAMILY_V4);
-}
-
-__noinline int forward_datagram_v6(hook_context *context, struct scratch *scratch)
-{
-	return forward_datagram(context, scratch, FAMILY_V6);
+	return send_datagram(context, packet, scratch, service, settings);
 }
 
 #endif

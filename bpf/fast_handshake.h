@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for the SYN-ACK and the ACK of a TCP handshake. fast_path.h has already found the packet's flow.
- * The record's id is in scratch->entry.id, and its first 8 bytes are in scratch->word.
+ * Updates a flow for the SYN-ACK and the ACK of its handshake, in the XDP fast path. The caller has already found the
+ * flow. It passes the record's id, and the record's first 8 bytes ("word") as they were at the lookup.
  *
  * fast_syn.h lists the cases in which a SYN needs the slow path. The SYN-ACK and the ACK need the slow path in the same
  * cases, except for :hairpin.
@@ -12,39 +12,37 @@
 #include "fast_syn.h"
 
 /*
- * Describes a lock-free read of a flow record. The copy is valid as long as "word" (the record's first 8 bytes) and
- * "inserts" (the bucket's insert count) are unchanged in the table.
+ * Describes a lock-free read of a flow record. The values that were read are valid as long as "word" (the record's
+ * first 8 bytes) and "inserts" (the bucket's insert count) are unchanged in the table.
  */
 struct unlocked_read {
 	struct flow_bucket *bucket;
+	struct flow *flow;
 	__u64 word;
 	__u32 inserts;
 };
 
-/*
- * Copies a flow record into scratch->entry, after fast_path.h has looked it up. Returns false if the record's first 8
- * bytes have changed since that lookup, or if the fast path cannot handle the flow's handshake.
- *
- * Do not use scratch->entry as a lookup key afterwards. For an IPv4 flow, entry->addresses is only partly filled in, so
- * read the client and the VIP from entry->flow instead.
- */
-static __always_inline bool read_handshake(struct unlocked_read *read, struct scratch *scratch,
-					   const struct settings *settings)
+/* Returns false if the record has changed since the lookup, or if the fast path cannot handle the flow's handshake. */
+static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u64 word,
+				       const struct settings *settings)
 {
-	struct flow_entry *entry = &scratch->entry;
-	const struct flow_bucket *bucket = read->bucket = bucket_of(entry->id);
-	__u64 word;
+	struct flow_bucket *bucket = read->bucket = bucket_of(id);
 
 	if (!bucket)
 		return false;
-	read->word = scratch->word;
 	read->inserts = READ_ONCE(bucket->inserts);
 	(void)READ_ONCE(bucket->lru_stamp[0]); /* prefetches bucket->lock, which is in the same cache line */
-	bucket = load_after(read->inserts, bucket);
-	word = flow_word(&bucket->flows[way_of(entry->id)]);
-	entry_load(entry, load_after(word, bucket), way_of(entry->id));
-	return word == read->word && flow_word(&entry->flow) == word && mode_has_plain_handshake(&entry->flow) &&
-	       !has_timed_out(&entry->flow, settings, jiffies());
+	read->flow = load_after(read->inserts, &bucket->flows[way_of(id)]);
+	read->word = flow_word(read->flow);
+	read->flow = load_after(read->word, read->flow);
+	return read->word == word && mode_has_plain_handshake(read->flow) &&
+	       !has_timed_out(read->flow, settings, jiffies());
+}
+
+/* Whether no other CPU has changed the record since begin_read(). The caller must hold the bucket's lock. */
+static __always_inline bool is_unchanged(const struct unlocked_read *read)
+{
+	return read->bucket->inserts == read->inserts && flow_word(read->flow) == read->word;
 }
 
 /*
@@ -59,109 +57,102 @@ static __always_inline bool is_sole_record(const struct unlocked_read *read, __u
 	return !(ways & (ways - 1)) && !bucket->overflowed;
 }
 
-/* Writes "entry" back to the flow table, unless another CPU has changed the flow record since it was read. */
-static __always_inline bool write_if_unchanged(const struct unlocked_read *read, const struct flow_entry *entry)
+/*
+ * Fills in *packet, and returns the frame. Returns NULL if the packet needs the slow path, or does not belong to the flow. After the caller
+ * found the record, another CPU may have reused the record for a new connection from the same client port.
+ */
+static __always_inline const void *read_packet_of(const struct unlocked_read *read, hook_context *context,
+						  struct packet *packet, enum family family, enum direction direction,
+						  const struct settings *settings)
 {
-	struct flow_bucket *bucket = read->bucket;
-	__u64 way = way_of(entry->id);
-	bool is_unchanged;
+	const void *frame = read_opening_packet(context, packet, family, direction, settings);
+	struct found_flow found;
 
-	bpf_spin_lock(&bucket->lock);
-	is_unchanged = bucket->inserts == read->inserts && flow_word(&bucket->flows[way]) == read->word;
-	if (is_unchanged)
-		record_overwrite(bucket, way, entry);
-	bpf_spin_unlock(&bucket->lock);
-	return is_unchanged;
+	if (!frame)
+		return NULL;
+	if (direction == DIRECTION_REPLY && mode_translates_source(read->flow) ?
+		    !is_full_nat_reply_of(read->flow, packet, frame) :
+		    !match_packet(&found, read->flow, packet, frame, direction))
+		return NULL;
+	reread(packet, frame);
+	return frame;
 }
 
 /*
- * Whether a client's packet belongs to the flow in "entry". After fast_path.h found the record, another CPU may have
- * reused the record for a new connection from the same client port.
+ * Looks up the next hop from the VIP to the flow's client. Returns false if XDP cannot send the packet to that hop.
+ * "flow" must point into the flow table.
  */
-static __always_inline bool is_request_of(const struct flow_entry *entry, const struct packet *packet)
+static __always_inline bool find_hop_to_client(struct hop *hop, hook_context *context, const struct packet *packet,
+					       const struct flow *flow, const struct settings *settings)
 {
-	const struct flow_key *key = &packet->key;
+	const struct flow_addresses *addresses = (const void *)(flow + 1);
+	struct bpf_fib_lookup fib = {};
 
-	if (entry->flow.family != packet->family || entry->flow.vip_port != key->destination_port)
-		return false;
-	if (packet->family == FAMILY_V4)
-		return entry->flow.vip == key->destination[0];
-	return same_address(entry->addresses.vip, key->destination) &&
-	       same_address(entry->addresses.client, key->source);
-}
-
-/* Like is_request_of(), but for a target's packet. */
-static __always_inline bool is_reply_of(const struct flow_entry *entry, const struct packet *packet)
-{
-	const struct flow_key *key = &packet->key;
-	const struct flow *flow = &entry->flow;
-
-	if (flow->family != packet->family || mode_keeps_addresses(flow->mode) || flow->port != key->source_port ||
-	    !same_address(entry->addresses.target, key->source))
-		return false;
-	if (mode_translates_source(flow))
-		return flow->source_port == key->destination_port;
-	return flow->client_port == key->destination_port &&
-	       (packet->family == FAMILY_V4 || same_address(entry->addresses.client, key->destination));
-}
-
-/* Looks up the next hop to the client of the flow in "entry". Overwrites the addresses in packet->key. */
-static __always_inline void find_hop_to_client(hook_context *context, struct packet *packet,
-					       const struct flow_entry *entry, struct rewrite *route,
-					       const struct settings *settings)
-{
+	fib_begin(&fib, packet, packet->family);
 	if (packet->family == FAMILY_V6) {
-		__builtin_memcpy(packet->key.source, entry->addresses.vip, sizeof(packet->key.source));
-		__builtin_memcpy(packet->key.destination, entry->addresses.client, sizeof(packet->key.destination));
+		__builtin_memcpy(fib.ipv6_src, addresses->vip, sizeof(fib.ipv6_src));
+		__builtin_memcpy(fib.ipv6_dst, addresses->client, sizeof(fib.ipv6_dst));
 	} else {
-		packet->key.source[0] = entry->flow.vip;
-		packet->key.destination[0] = entry->flow.client;
+		fib.ipv4_src = flow->vip;
+		fib.ipv4_dst = flow->client;
 	}
-	hop_resolve(context, packet, route, settings);
+	*hop = (struct hop){ .generation = settings->generation };
+	if (address_is_loopback(packet->family, fib.ipv6_dst) || fib_lookup(context, &fib) != BPF_FIB_LKUP_RET_SUCCESS)
+		return false;
+	hop_from_fib(context, hop, &fib, true);
+	return !must_defer_to_tc(packet, hop);
 }
 
-__noinline int forward_syn_ack(hook_context *context, struct scratch *scratch)
+/* Returns false, and changes nothing, if the SYN-ACK needs the slow path. */
+__noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
-	struct rewrite route = { .direction = DIRECTION_REPLY };
-	struct target_counters *counters;
+	const struct target_counters *counters;
 	struct unlocked_read read;
 	const struct tcphdr *tcp;
-	struct flow_entry *entry;
+	union hop_words hop;
 	struct packet packet;
+	struct flow update;
+	bool is_written;
 
-	if (!scratch || !settings || !parse_handshake(context, &packet, DIRECTION_REPLY, settings) ||
-	    !read_handshake(&read, scratch, settings))
-		return SLOW_PATH;
-	entry = &scratch->entry;
-	tcp = tcp_header(context, &packet);
-	if (!tcp || entry->flow.state != FLOW_SYN_SENT || !is_reply_of(entry, &packet))
-		return SLOW_PATH;
-	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
-	/*
-	 * If other flows have the same client address and port, the reply may belong to one of them, so use the slow
-	 * path. Full NAT needs no such check, because the reply's destination port identifies the flow.
-	 */
-	if (!mode_translates_source(&entry->flow) && !is_sole_record(&read, entry->id))
-		return SLOW_PATH;
+	if (!settings || state_of(word) != FLOW_SYN_SENT || !begin_read(&read, id, word, settings))
+		return false;
 	/*
 	 * Reverse path check: the SYN-ACK must arrive on the interface of the target's cached next hop. If it arrives
 	 * on another interface, or the cached next hop is stale, leave the packet to the slow path.
 	 */
-	counters = counters_of(entry->flow.target);
-	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
-		return SLOW_PATH;
-	find_hop_to_client(context, &packet, entry, &route, settings);
-	if (must_defer_to_tc(&packet, &route.hop))
-		return SLOW_PATH;
-	client_hop_store(&entry->flow, read.word, (const union hop_words *)&route.hop, settings);
-	entry_note_syn_ack(entry);
-	entry->flow.seen = jiffies();
-	if (!write_if_unchanged(&read, entry))
-		return SLOW_PATH;
-	if (mode_translates_source(&entry->flow))
-		return send_translated(context, &packet, entry, DIRECTION_REPLY, &route.hop, counters, MODE_FULL_NAT);
-	return send_translated(context, &packet, entry, DIRECTION_REPLY, &route.hop, counters, MODE_NAT);
+	counters = counters_of(read.flow->target);
+	if (!counters || !hop_is_current(&counters->hop, settings) ||
+	    counters->hop.interface != context->ingress_ifindex)
+		return false;
+	/*
+	 * If other flows have the same client address and port, the reply may belong to one of them, so use the slow
+	 * path. Full NAT needs no such check, because the reply's destination port identifies the flow.
+	 */
+	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
+		return false;
+	if (family == FAMILY_V4 ? !read_packet_of(&read, context, &packet, FAMILY_V4, DIRECTION_REPLY, settings) :
+				  !read_packet_of(&read, context, &packet, FAMILY_V6, DIRECTION_REPLY, settings))
+		return false;
+	tcp = tcp_header(context, &packet);
+	if (!tcp || !find_hop_to_client(&hop.hop, context, &packet, read.flow, settings))
+		return false;
+	/* Prepare the new values here, because BPF allows no calls while a lock is held. */
+	client_hop_store(&update, word, &hop, settings);
+	update.handshake = read.flow->syn_time ? microseconds() - read.flow->syn_time : 0;
+	update.seen = jiffies();
+	bpf_spin_lock(&read.bucket->lock);
+	is_written = is_unchanged(&read);
+	if (is_written) {
+		read.flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
+		read.flow->client_hop = update.client_hop;
+		read.flow->hop_checked = update.hop_checked;
+		read.flow->handshake = read.flow->syn_time ? update.handshake : 0;
+		read.flow->seen = update.seen;
+		record_set_state(read.bucket, way_of(id), flow_next(word, ON_SYN_ACK, 0));
+	}
+	bpf_spin_unlock(&read.bucket->lock);
+	return is_written;
 }
 
 /* Whether the flow table and the flow's target have room for another established flow. */
@@ -173,50 +164,66 @@ static __always_inline bool has_room_for(const struct flow *flow, const struct s
 	       !is_target_full(flow->target, settings);
 }
 
-__noinline int forward_ack(hook_context *context, struct scratch *scratch)
+/*
+ * Returns a record's first 8 bytes as they are after the handshake. The state machine expects a SYN-ACK before it marks
+ * a flow as established. With direct server return, the SYN-ACK bypasses this host, so that event is applied here.
+ */
+static __always_inline __u64 after_handshake(__u64 word)
+{
+	return flow_next(flow_next(word, ON_SYN_ACK, 0), ON_CONFIRM, 0);
+}
+
+/* Whether a client's packet completes the flow's handshake, and XDP can send it. "family" must be a constant. */
+static __always_inline bool is_final_ack(const struct unlocked_read *read, hook_context *context, enum family family,
+					 const struct hop *hop, const struct settings *settings)
+{
+	struct packet packet;
+	const void *frame = read_packet_of(read, context, &packet, family, DIRECTION_FORWARD, settings);
+
+	if (!frame || !mode_completes_handshake(context, &packet, read->flow) || must_defer_to_tc(&packet, hop) ||
+	    !fits_with_tunnel(&packet, read->flow, hop))
+		return false;
+	if (!mode_keeps_addresses(read->flow->mode))
+		return true;
+	reread(&packet, frame);
+	return !is_for_own_server_inline(context, &packet);
+}
+
+/* Marks a flow as established. Returns false, and changes nothing, if the client's packet needs the slow path. */
+__noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
 	struct target_counters *counters;
 	struct unlocked_read read;
-	struct flow_entry *entry;
-	struct packet packet;
-	__u32 handshake_us;
+	const __u32 now = jiffies();
+	struct flow copy;
 
-	/* Read the record first. The CPU can then parse the packet while it waits for the record's cache lines. */
-	if (!scratch || !settings || !read_handshake(&read, scratch, settings) ||
-	    !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
-		return SLOW_PATH;
-	entry = &scratch->entry;
-	if (!is_request_of(entry, &packet) || !mode_completes_handshake(context, &packet, &entry->flow) ||
-	    !has_room_for(&entry->flow, settings))
-		return SLOW_PATH;
-	counters = reachable_target(&packet, entry->flow.target, settings);
-	if (!counters || !is_sole_record(&read, entry->id))
-		return SLOW_PATH;
-	if (mode_keeps_addresses(entry->flow.mode) &&
-	    (is_for_own_server(context, &packet) || !fits_with_tunnel(&packet, &entry->flow, &counters->hop)))
-		return SLOW_PATH;
-	handshake_us = entry->flow.handshake; /* read before entry_confirm() overwrites the field */
-	/*
-	 * The state machine expects a SYN-ACK before it marks a flow as established (ON_CONFIRM). With direct server
-	 * return, the SYN-ACK bypasses this host. So apply the SYN-ACK event here, as if the packet had been seen.
-	 */
-	entry_confirm(entry, flow_next(flow_next(read.word, ON_SYN_ACK, 0), ON_CONFIRM, 0));
-	if (!write_if_unchanged(&read, entry))
-		return SLOW_PATH;
+	if (!settings || !begin_read(&read, id, word, settings))
+		return false;
+	counters = counters_of(read.flow->target);
+	if (!counters || !target_hop_is_fresh(counters, settings, now) ||
+	    !(family == FAMILY_V4 ? is_final_ack(&read, context, FAMILY_V4, &counters->hop, settings) :
+				    is_final_ack(&read, context, FAMILY_V6, &counters->hop, settings)) ||
+	    !has_room_for(read.flow, settings) || !is_sole_record(&read, id))
+		return false;
+	bpf_spin_lock(&read.bucket->lock);
+	if (!is_unchanged(&read)) {
+		bpf_spin_unlock(&read.bucket->lock);
+		return false;
+	}
+	copy = *read.flow;
+	word = after_handshake(word);
+	flow_reset_for_confirm(read.flow, now);
+	record_set_state(read.bucket, way_of(id), word);
+	bpf_spin_unlock(&read.bucket->lock);
 	/* The flow is no longer half-open. The slow path does this decrement in record_store(). */
 	__sync_fetch_and_add(&counters->half_open, -1);
-	count_handshake(counters, flow_proxy(&entry->flow), entry->flow.target, HANDSHAKE_COMPLETED);
-	account_confirmed(entry, false, handshake_us, settings);
-	if (settings->flags & SETTINGS_TOTALS) {
-		/*
-		 * totals_flush() has nothing to flush yet. It is called here only because it creates the flow's
-		 * counters in the map "totals". The slow path also creates them at this point.
-		 */
-		totals_flush(entry->id, DIRECTION_FORWARD, 0);
-		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
-	}
-	return send_to_target(context, &packet, entry, counters);
+	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
+	account_confirmed(&copy, id, word, false, copy.handshake, settings);
+	/* There is nothing to flush yet. As in the slow path, this call creates the flow's element in the map "totals". */
+	if (settings->flags & SETTINGS_TOTALS)
+		totals_flush(id, DIRECTION_FORWARD, 0);
+	return true;
 }
 
 #endif

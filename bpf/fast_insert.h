@@ -7,7 +7,7 @@
 #ifndef WEIR_FAST_INSERT_H
 #define WEIR_FAST_INSERT_H
 
-#include "fast_path.h"
+#include "fast_forward.h"
 
 enum first_insert {
 	FIRST_INSERTED = 0,
@@ -25,7 +25,7 @@ static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
 }
 
 /*
- * Prefetches the flow table bucket that insert_first() will write. Does nothing in full NAT, where reserve_first_port()
+ * Prefetches the flow table bucket that insert_first() will write. Does nothing in full NAT, where choose_first_port()
  * prefetches the bucket together with the source port data, so that the two cache misses overlap.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
@@ -35,60 +35,62 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 }
 
 /*
- * Picks one random NAT source port for the flow, and reserves the port if it is free (PORT_FRESH). Returns the position
- * of the reservation in the hash table of source ports. On failure, returns FIRST_NEEDS_PORT or FIRST_REFUSED, which
- * are negative.
+ * Gives the flow one random NAT source port. Returns the set of the port index that this port hashes to, and stores the
+ * port's preferred position in *home.
  */
-__noinline int reserve_first_port(struct flow_entry *entry)
+static __always_inline struct port_set *choose_first_port(struct flow_entry *entry, __u32 *home,
+							  const struct settings *settings)
 {
-	const struct settings *settings = settings_find();
 	struct port_set *set;
 	struct port_key key;
-	struct flow *flow;
-	__u32 home;
 
-	if (!entry || !settings)
-		return FIRST_REFUSED;
-	flow = &entry->flow;
 	mode_guess_source(entry, settings);
-	key = port_key_of(flow);
-	home = port_home(settings, &key);
-	set = port_set_of(home);
-	if (!set)
-		return FIRST_REFUSED;
-	(void)READ_ONCE(set->slots[0].flow); /* prefetch both cache lines of the port set */
-	(void)READ_ONCE(set->reservations);
-	prefetch_home_bucket(entry);
-	if (!is_unknown_client(entry))
-		return FIRST_REFUSED;
-	if (!flow->source_port || is_listener_port(flow->source_port, flow->protocol))
-		return FIRST_NEEDS_PORT;
-	return port_reserve_vacant(set, home, flow->source_port);
+	key = port_key_of(&entry->flow);
+	*home = port_home(settings, &key);
+	set = port_set_of(*home);
+	if (set) {
+		(void)READ_ONCE(set->slots[0].flow); /* prefetch both cache lines of the port set */
+		(void)READ_ONCE(set->reservations);
+		prefetch_home_bucket(entry);
+	}
+	return set;
 }
 
-static __always_inline enum first_insert insert_first(struct flow_entry *entry)
+static __always_inline enum first_insert insert_first(struct flow_entry *entry, const struct settings *settings)
 {
+	const struct flow *flow = &entry->flow;
+	struct port_set *set = NULL;
+	struct flow_bucket *bucket;
+	__u32 home = 0, inserts;
+	int position = NO_SLOT;
 	bool is_inserted;
-	int position;
 
-	if (!mode_translates_source(&entry->flow))
-		return record_insert_first(entry) ? FIRST_INSERTED : FIRST_REFUSED;
-	position = reserve_first_port(entry);
-	if (position < 0)
-		return position;
-	is_inserted = record_insert_first(entry);
-	port_publish(position, is_inserted ? entry->id : NO_FLOW);
+	if (mode_translates_source(flow)) {
+		set = choose_first_port(entry, &home, settings);
+		if (!set)
+			return FIRST_REFUSED;
+	}
+	bucket = bucket_for_new_client(entry, &inserts);
+	if (!bucket)
+		return FIRST_REFUSED;
+	if (set) {
+		if (flow->source_port && !is_listener_port(flow->source_port, flow->protocol))
+			position = port_reserve_vacant(set, home, flow->source_port);
+		if (position < 0)
+			return FIRST_NEEDS_PORT;
+	}
+	is_inserted = record_put_if_free(bucket, entry, inserts) || record_evict_and_put(entry, inserts);
+	if (set)
+		slot_publish(set, position, is_inserted ? entry->id : NO_FLOW);
 	return is_inserted ? FIRST_INSERTED : FIRST_REFUSED;
 }
 
 /*
- * Hands the new flow in scratch->entry over to the general code path, balance(). That function searches for a free NAT
+ * Hands the packet and its new flow, both in *scratch, over to the general code path, balance(). That function searches for a free NAT
  * source port and then inserts the flow.
  */
-static __always_inline int continue_with_port_search(struct scratch *scratch, const struct packet *packet,
-						     const struct service *service)
+static __always_inline int continue_with_port_search(struct scratch *scratch, const struct service *service)
 {
-	scratch->packet = *packet;
 	scratch->service = *service;
 	scratch->id = NO_FLOW;
 	return FAST_TAKE_PORT;

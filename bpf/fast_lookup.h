@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Finds a packet's flow for the XDP fast path. In these functions, the parameter "frame" points to the Ethernet frame.
- * It must come from parse_plain_family(), which checks the frame's bounds.
+ * It must come from frame_of(), which checks the frame's bounds.
  */
 #ifndef WEIR_FAST_LOOKUP_H
 #define WEIR_FAST_LOOKUP_H
@@ -43,16 +43,60 @@ static __always_inline bool same_ipv6(const __be32 *stored, const struct in6_add
 	return word_at(stored, 0) == word_at(received, 0) && word_at(stored, 8) == word_at(received, 8);
 }
 
+static __always_inline struct short_key short_key_of(struct packet *packet, const void *frame, enum direction direction)
+{
+	const struct flow_key *key = &packet->key;
+	__u64 source, destination, kind;
+
+	reread(packet, frame);
+	source = address_word(key->source) | (__u64)key->source_port << 32;
+	destination = address_word(key->destination) | (__u64)key->destination_port << 32;
+	kind = (__u64)(key->protocol | packet->family << 8) << 48;
+	return direction == DIRECTION_FORWARD ? (struct short_key){ .client = source, .end = destination | kind } :
+						(struct short_key){ .client = destination, .end = source | kind };
+}
+
+/* A short key holds each IPv6 address XOR-folded to 32 bits. After a match, this function compares the full addresses. */
+static __always_inline bool has_full_addresses(const struct flow *flow, const struct packet *packet, const void *frame,
+					       enum direction direction)
+{
+	const struct flow_addresses *addresses = (const void *)(flow + 1);
+	const struct ipv6hdr *ip = frame + ETH_HLEN;
+
+	if (packet->family == FAMILY_V4)
+		return true;
+	if (direction == DIRECTION_FORWARD)
+		return same_ipv6(addresses->client, &ip->saddr) && same_ipv6(addresses->vip, &ip->daddr);
+	return same_ipv6(addresses->client, &ip->daddr) && same_ipv6(addresses->target, &ip->saddr);
+}
+
+/* Whether this record is the packet's flow. Do not use this function for a reply in full NAT mode. */
+static __always_inline bool match_packet(struct found_flow *found, struct flow *flow, struct packet *packet,
+					 const void *frame, enum direction direction)
+{
+	const struct short_key key = short_key_of(packet, frame, direction);
+
+	return match_short_key(found, flow, &key, direction) &&
+	       has_full_addresses(found->flow, packet, frame, direction);
+}
+
+/* Like match_packet(), but for the record with this id. Returns false for NO_FLOW. */
+static __always_inline bool find_by_id(struct found_flow *found, int id, struct packet *packet, const void *frame,
+				       enum direction direction)
+{
+	struct flow *flow = flow_at(id);
+
+	found->id = id;
+	return flow && match_packet(found, flow, packet, frame, direction);
+}
+
 /* Looks up a packet's flow by the client's address and port. The record that it finds may be in any state. */
 static __always_inline bool find_by_client(struct found_flow *found, struct packet *packet, const void *frame,
 					   enum direction direction, const struct settings *settings)
 {
-	const struct flow_addresses *addresses;
-	struct flow_entry hashed, wanted;
-	const struct ipv6hdr *ip;
 	struct flow_bucket *bucket;
+	struct flow_entry hashed;
 	struct short_key key;
-	bool is_found;
 
 	reread(packet, frame);
 	mode_plain_key(&hashed, packet->family, &packet->key, direction, settings);
@@ -61,23 +105,36 @@ static __always_inline bool find_by_client(struct found_flow *found, struct pack
 		return false;
 	reread(packet, frame);
 	if (direction == DIRECTION_REPLY && unlikely(packet->tcp_flags & TCP_SYN))
-		bucket_prefetch(bucket, hashed.home.way, packet->family); /* forward_syn_ack() will use the bucket */
-	mode_plain_key(&wanted, packet->family, &packet->key, direction, settings);
-	key.client = wanted.flow.client | (__u64)wanted.flow.client_port << 32;
-	key.end = short_key_end(&wanted.flow, direction);
-	if (unlikely(may_cross_to_ipv6(packet, direction, settings)))
-		is_found = flow_find_quickly(found, bucket, &hashed.home, &key, direction, FAMILY_V4, FAMILY_V6);
-	else
-		is_found =
-			flow_find_quickly(found, bucket, &hashed.home, &key, direction, packet->family, packet->family);
-	if (!is_found || packet->family == FAMILY_V4)
-		return is_found;
-	/* For IPv6, the flow record holds each address XOR-folded to 32 bits. Compare the full addresses too. */
-	addresses = (const void *)(found->flow + 1);
-	ip = frame + ETH_HLEN;
-	if (direction == DIRECTION_FORWARD)
-		return same_ipv6(addresses->client, &ip->saddr) && same_ipv6(addresses->vip, &ip->daddr);
-	return same_ipv6(addresses->client, &ip->daddr) && same_ipv6(addresses->target, &ip->saddr);
+		bucket_prefetch(bucket, hashed.home.way, packet->family); /* accept_syn_ack() will use the bucket */
+	if (unlikely(may_cross_to_ipv6(packet, direction, settings))) {
+		key = short_key_of(packet, frame, direction);
+		if (flow_find_quickly(found, bucket, &hashed.home, &key, direction, FAMILY_V6))
+			return true;
+	} else {
+		key = short_key_of(packet, frame, direction);
+		if (likely(flow_find_quickly(found, bucket, &hashed.home, &key, direction, packet->family)))
+			return likely(has_full_addresses(found->flow, packet, frame, direction));
+	}
+	return find_by_id(found,
+			  flow_find_by_tag(found->id >> WAY_BITS, hashed.home.tag, key.client, key.end, direction),
+			  packet, frame, direction);
+}
+
+/* Whether a target's packet belongs to this full NAT flow. "flow" must point into the flow table. */
+static __always_inline bool is_full_nat_reply_of(const struct flow *flow, struct packet *packet, const void *frame)
+{
+	const struct flow_addresses *addresses = (const void *)(flow + 1);
+	const struct ipv6hdr *ip = frame + ETH_HLEN;
+	const __be32 *source = source_address_of(flow, packet->family == FAMILY_V4 ? &flow->vip : addresses->vip);
+	struct port_key key;
+
+	reread(packet, frame);
+	if (packet->family == FAMILY_V4 ? source[0] != packet->key.destination[0] :
+					  !same_ipv6(source, &ip->daddr) || !same_ipv6(addresses->target, &ip->saddr))
+		return false;
+	reread(packet, frame);
+	key = port_key_of_reply(packet->family, &packet->key);
+	return has_ports(flow, &key);
 }
 
 /*
@@ -87,29 +144,25 @@ static __always_inline bool find_by_client(struct found_flow *found, struct pack
 static __always_inline bool find_by_port(struct found_flow *found, struct packet *packet, const void *frame,
 					 const struct settings *settings)
 {
-	struct port_key key = port_key_of_reply(packet->family, &packet->key);
-	const __u32 id = port_guess(settings, &key);
-	struct flow_bucket *bucket = bucket_of(id);
-	const struct flow_addresses *addresses;
+	struct flow_bucket *bucket;
+	struct port_key key;
 	struct flow *flow;
 
+	reread(packet, frame);
+	key = port_key_of_reply(packet->family, &packet->key);
+	found->id = port_guess(settings, &key);
+	bucket = bucket_of(found->id);
 	if (unlikely(!bucket))
 		return false;
-	found->bucket = id >> WAY_BITS;
-	found->way = packet->family == FAMILY_V6 ? pair_of(id) : way_of(id);
-	flow = &bucket->flows[found->way];
+	flow = &bucket->flows[way_of(found->id)];
 	reread(packet, frame);
 	if (unlikely(packet->tcp_flags & TCP_SYN))
-		bucket_prefetch(bucket, id, packet->family); /* forward_syn_ack() will use the bucket */
+		bucket_prefetch(bucket, found->id, packet->family); /* accept_syn_ack() will use the bucket */
+	if (packet->family == FAMILY_V6)
+		(void)READ_ONCE(flow[1].client); /* loads the record's second cache line in parallel */
 	found->word = flow_word(flow);
-	found->flow = flow = load_after(found->word, flow);
-	key = port_key_of_reply(packet->family, &packet->key);
-	if (unlikely(!has_ports(flow, &key) || state_of(found->word) == FLOW_NONE))
-		return false;
-	if (packet->family == FAMILY_V4)
-		return has_source(flow, &flow->vip, 1, &packet->key);
-	addresses = (const void *)(flow + 1);
-	return same_address(addresses->target, packet->key.source) && has_source(flow, addresses->vip, 4, &packet->key);
+	found->flow = load_after(found->word, flow);
+	return likely(state_of(found->word) != FLOW_NONE && is_full_nat_reply_of(found->flow, packet, frame));
 }
 
 #endif

@@ -72,8 +72,6 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 	 */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
-	if (record_insert_first(entry))
-		return STEP_TRANSLATE;
 	return record_insert(entry) == INSERT_NO_ROOM ? STEP_REFUSE : STEP_TRANSLATE;
 }
 

@@ -2,10 +2,7 @@
 /* The XDP programs. Each interface runs one of them, depending on the interface's type and XDP mode. */
 #define HOOK_XDP
 #include "balance.h"
-#include "fast_datagram.h"
-#include "fast_handshake.h"
 #include "fast_path.h"
-#include "fast_syn.h"
 #include "hook/xdp.h"
 #include "trace.h"
 
@@ -15,73 +12,58 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
 }
 
-/* Runs the fast path. Not inlined, so that its stack usage is not added to that of the slow path, balance(). */
-__noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, __u32 skip)
+/* Continues with a packet for which the fast path has returned "result". */
+static __always_inline int slow_path(struct xdp_md *context, enum fast_result result)
 {
-	const struct settings *settings = settings_find();
-	const struct ethhdr *ethernet;
-	struct packet v4 = {}, v6 = {};
-	__u32 interface;
-	void *frame;
+	struct scratch *scratch = scratch_find();
+	enum step step;
 
-	if (unlikely(!settings))
-		return exit_with(XDP_PASS);
-	ethernet = packet_at(context, 0, sizeof(*ethernet));
-	interface = context->ingress_ifindex;
-	if (unlikely(!ethernet || !is_for_this_host(ethernet, interface, settings)))
-		return exit_with(XDP_PASS);
-	/* Special interfaces (such as bond members) and tracing are both rare, so one branch skips both checks. */
-	if (unlikely(settings->special_interfaces | settings->trace_until)) {
-		if (is_standby(interface, settings))
-			return exit_with(XDP_PASS);
-		if (settings->trace_until && !(skip & SKIP_TRACE))
-			return exit_with(FAST_TRACE);
+	if (result == FAST_REWRITE_FAILED || result == FAST_FLOW_GONE) {
+		count_reason(result == FAST_FLOW_GONE ? REASON_FLOW_PENDING : REASON_REWRITE_FAILED);
+		return XDP_DROP;
 	}
-	v4.interface = v6.interface = interface;
-	frame = parse_plain_family(context, &v4, FAMILY_V4);
-	if (frame)
-		return fast_path(context, &v4, frame, may_be_partial, skip, settings);
-	frame = parse_plain_family(context, &v6, FAMILY_V6);
-	if (frame)
-		return fast_path(context, &v6, frame, may_be_partial, skip, settings);
-	return exit_with(XDP_PASS);
+	if (!scratch)
+		return XDP_PASS;
+	step = result == FAST_TAKE_PORT ? begin_flow(context, scratch, STEP_TAKE_PORT) :
+					  hook_parse(context, scratch, false);
+	return balance_from(context, scratch, step, false);
+}
+
+/* Returns a verdict or an enum fast_result. */
+static __always_inline int try_fast_path(struct xdp_md *context, bool may_be_partial, const struct settings *settings)
+{
+	void *frame = frame_of(context, FAMILY_V4);
+
+	if (frame && ethertype(frame) == bpf_htons(ETH_P_IP))
+		return fast_path(context, frame, FAMILY_V4, may_be_partial, settings);
+	frame = frame_of(context, FAMILY_V6);
+	if (frame && ethertype(frame) == bpf_htons(ETH_P_IPV6))
+		return fast_path(context, frame, FAMILY_V6, may_be_partial, settings);
+	return XDP_PASS;
 }
 
 static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 {
-	int verdict = try_fast_path(context, may_be_partial, 0);
-	struct scratch *scratch;
-	bool is_traced = false;
+	const struct settings *settings = settings_find();
+	int verdict;
 
-	if (verdict >= 0)
-		return verdict;
-	scratch = scratch_find();
-	if (!scratch)
+	if (unlikely(!settings))
 		return XDP_PASS;
-	if (verdict == FAST_TRACE) { /* packet tracing is enabled: start a trace, then rerun the fast path */
-		is_traced = trace_begin(context, scratch, TRACE_XDP);
-		verdict = try_fast_path(context, may_be_partial, SKIP_TRACE);
+	/* Special interfaces (such as bond members) and tracing are both rare, so one branch skips both checks. */
+	if (unlikely(settings->special_interfaces | settings->trace_until)) {
+		if (is_standby(context->ingress_ifindex, settings))
+			return XDP_PASS;
+		if (settings->trace_until)
+			trace_begin(context, scratch_find(), TRACE_XDP);
 	}
-	if (verdict == FAST_DATAGRAM_V4)
-		verdict = forward_datagram_v4(context, scratch);
-	else if (verdict == FAST_DATAGRAM_V6)
-		verdict = forward_datagram_v6(context, scratch);
-	if (verdict == FAST_FLOW)
-		verdict = try_fast_path(context, may_be_partial, SKIP_TRACE | SKIP_DATAGRAM);
-	if (verdict == FAST_SYN)
-		verdict = forward_syn(context, scratch);
-	else if (verdict == FAST_SYN_ACK)
-		verdict = forward_syn_ack(context, scratch);
-	else if (verdict == FAST_ACK)
-		verdict = forward_ack(context, scratch);
-	if (verdict == SLOW_PATH || verdict == FAST_TAKE_PORT) {
-		enum step step = verdict == SLOW_PATH ? hook_parse(context, scratch, false) :
-							begin_flow(context, scratch, STEP_TAKE_PORT);
-
-		verdict = balance_from(context, scratch, step, false);
-	}
-	if (is_traced && verdict != XDP_PASS) /* after XDP_PASS, the TC program traces the packet */
-		trace_end(context, scratch, verdict == XDP_DROP ? TRACE_DROPPED : TRACE_SENT);
+	verdict = try_fast_path(context, may_be_partial, settings);
+	if (verdict == XDP_PASS)
+		return XDP_PASS;
+	if (unlikely(verdict < 0))
+		verdict = slow_path(context, verdict);
+	if (unlikely(settings->trace_until) &&
+	    verdict != XDP_PASS) /* after XDP_PASS, the TC program traces the packet */
+		trace_end(context, scratch_find(), verdict == XDP_DROP ? TRACE_DROPPED : TRACE_SENT);
 	return verdict;
 }
 

@@ -160,8 +160,8 @@
 	X(TTL_EXPIRED, 56, DROPPED, HARMLESS, "Packets in full NAT or direct server return whose TTL expired here. The senders got an ICMP error.") \
 	/* The packet cannot be forwarded yet, because the target must receive the PROXY header first. */ \
 	X(HEADER_PENDING, 57, DROPPED, HARMLESS, "Packets that would have reached the target before the PROXY header, or opened a connection without it. They are retransmitted.") \
-	/* The packet's flow is not in the table yet: another CPU is inserting it, or an upgrade is copying it. */ \
-	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored, moved or replicated. They are retransmitted.") \
+	/* Another CPU is inserting or freeing the packet's flow, or an upgrade is still copying the flow. */ \
+	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored, moved, removed or replicated. They are retransmitted.") \
 	/* \
 	 * During a SYN flood, Weir tests a client by answering its SYN with an ACK. A real client replies with \
 	 * an RST. This reason counts both the SYN and the RST. \

@@ -186,14 +186,12 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 }
 
 /*
- * Updates "entry" to show that its flow is now confirmed (established). Until now, the flow was half open or a replica
- * of a peer's flow. The new state and flags come from "word", the first 8 bytes of the updated flow record.
+ * Sets the fields of a flow that is about to be confirmed (established), except for its state and flags. Until now, the
+ * flow was half open or a replica of a peer's flow.
  */
-static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
+static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 {
-	struct flow *flow = &entry->flow;
-
-	flow->seen = jiffies();
+	flow->seen = now;
 	if (flow->protocol == IPPROTO_UDP)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
@@ -206,26 +204,23 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 		probe_inherited(flow);
 	else if (flow->protocol != IPPROTO_UDP)
 		flow->created = flow->seen;
-	flow->state = state_of(word);
-	flow->flags = flags_of(word);
 	flow->answered = 0;
 	flow->recent_totals = 0;
 }
 
-/* Counts and reports a flow that has just been confirmed. */
-static __always_inline void account_confirmed(const struct flow_entry *entry, bool was_shadow, __u32 handshake_us,
-					      const struct settings *settings)
+/* Counts and reports a flow that has just been confirmed. "flow" is a copy of its record, with the first 8 bytes in "word". */
+static __always_inline void account_confirmed(const struct flow *flow, __u32 id, __u64 word, bool was_shadow,
+					      __u32 handshake_us, const struct settings *settings)
 {
-	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
-	count_connections(&entry->flow, !was_shadow, 1, is_open(&entry->flow, flow_word(&entry->flow)),
-			  ports_held(&entry->flow, entry->flow.state));
-	load_end_pending(entry->flow.target);
+	count_flows(expiry_find(), is_forgeable(flow), 1);
+	count_connections_inline(flow, !was_shadow, 1, is_open(flow, word), ports_held(flow, state_of(word)));
+	load_end_pending(flow->target);
 	if (settings->proxy_options)
-		persistence_note(entry->id);
+		persistence_note(id);
 	if (settings->flags & SETTINGS_EVENTS)
-		report_flow(entry->id, EVENT_OPENED, was_shadow ? FLOW_PROMOTED : 0, handshake_us);
-	if (entry->flow.flags & FLOW_CLOSE_FLAGS)
-		report_close_flags(entry->id);
+		report_flow(id, EVENT_OPENED, was_shadow ? FLOW_PROMOTED : 0, handshake_us);
+	if (flags_of(word) & FLOW_CLOSE_FLAGS)
+		report_close_flags(id);
 }
 
 /*
@@ -243,10 +238,12 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 		return result;
 	if (is_shadow && flags_mean_closing(&entry->flow, flags_of(word)))
 		word = flow_next(word, ON_ADOPT_CLOSING, 0);
-	entry_confirm(entry, word);
+	flow_reset_for_confirm(&entry->flow, jiffies());
+	entry->flow.state = state_of(word);
+	entry->flow.flags = flags_of(word);
 	if (!record_write(entry, is_shadow ? SHADOWED : HALF_OPEN))
 		return CONFIRM_ALREADY;
-	account_confirmed(entry, is_shadow, handshake_us, settings);
+	account_confirmed(&entry->flow, entry->id, word, is_shadow, handshake_us, settings);
 	return CONFIRM_DONE;
 }
 

@@ -19,7 +19,7 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 	struct connection_counts *counts = bpf_map_lookup_elem(&connections, &key);
 	const struct connection_counts *zeros;
 
-	if (counts)
+	if (likely(counts))
 		return counts;
 	zeros = bpf_map_lookup_elem(&zero_counts, &(__u32){ 0 });
 	if (zeros)
@@ -35,14 +35,13 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
  * additions must still be atomic. User space can invoke this function through a BPF program, and a packet on the same
  * CPU can interrupt that program.
  */
-__noinline int count_connections(const struct flow *flow, __u64 opened, __s64 active, __s64 open, __s64 ports)
+static __always_inline void count_connections_inline(const struct flow *flow, __u64 opened, __s64 active, __s64 open,
+						     __s64 ports)
 {
 	struct target_counters *counters;
 	struct connection_counts *counts;
 	struct load *load;
 
-	if (!flow)
-		return 0;
 	load = open ? load_of(flow->target) : NULL;
 	if (load)
 		__sync_fetch_and_add(&load->active, open);
@@ -53,12 +52,18 @@ __noinline int count_connections(const struct flow *flow, __u64 opened, __s64 ac
 	}
 	counts = connection_counts_of(flow_proxy(flow), flow->target);
 	if (!counts)
-		return 0;
+		return;
 	__sync_fetch_and_add(&counts->opened, opened);
 	__sync_fetch_and_add(&counts->active, active);
 	__sync_fetch_and_add(&counts->open, open);
 	if (ports)
 		__sync_fetch_and_add(&counts->ports, ports);
+}
+
+__noinline int count_connections(const struct flow *flow, __u64 opened, __s64 active, __s64 open, __s64 ports)
+{
+	if (flow)
+		count_connections_inline(flow, opened, active, open, ports);
 	return 0;
 }
 

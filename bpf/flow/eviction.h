@@ -47,10 +47,15 @@ static __always_inline bool is_evictable(const struct flow_bucket *bucket, __u64
 	return bucket->lru_stamp[way] != LRU_NEVER;
 }
 
+static __always_inline bool lru_needs_rescale(const struct flow_bucket *bucket)
+{
+	return bucket->lru_clock >= LRU_MAX - 0x100;
+}
+
 /* Lowers all LRU stamps, keeping their order, before lru_clock can overflow. The caller must hold the bucket's lock. */
 static __always_inline void lru_rescale(struct flow_bucket *bucket)
 {
-	if (bucket->lru_clock < LRU_MAX - 0x100)
+	if (!lru_needs_rescale(bucket))
 		return;
 	bucket->lru_clock -= LRU_MAX / 2;
 #pragma clang loop unroll(disable)
@@ -90,6 +95,15 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 	return !(bucket->tag[way] | (family == FAMILY_V6 ? bucket->tag[pair_of(way) + 1] : 0));
 }
 
+/* Returns the position that the entry's hash selects or, if that position is taken, its neighbour. */
+static __always_inline __u64 preferred_way(const struct flow_bucket *bucket, const struct flow_entry *entry,
+					   __u8 family)
+{
+	const __u64 way = family == FAMILY_V6 ? pair_of(entry->home.way) : way_of(entry->home.way);
+
+	return is_free(bucket, way, family) ? way : second_way(way, family);
+}
+
 /*
  * Chooses the position in the bucket for a new record. Prefers the position that the hash selects, or its neighbour,
  * because lookups try those two first. If both are taken, returns any free position, or else the one to evict.
@@ -98,11 +112,8 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
 	const __u8 family = record_family(&entry->flow);
-	__u64 way = family == FAMILY_V6 ? pair_of(entry->home.way) : way_of(entry->home.way);
+	const __u64 way = preferred_way(bucket, entry, family);
 
-	if (is_free(bucket, way, family))
-		return way;
-	way = second_way(way, family);
 	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
 }
 

@@ -44,7 +44,7 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	const bool reply = direction == DIRECTION_REPLY;
 	const __u32 end = reply ? offsetof(struct flow, address) : offsetof(struct flow, vip);
 	const __u32 whole = reply ? offsetof(struct flow_addresses, target) : offsetof(struct flow_addresses, vip);
-	const __u32 client = offsetof(struct flow_addresses, client);
+	const __u32 client = offsetof(struct flow_addresses, client), vip = offsetof(struct flow, vip);
 	__u64 word = flow_word(&bucket->flows[way]);
 	const struct flow *flow = load_after(word, &bucket->flows[way]);
 	const struct flow_addresses *addresses;
@@ -54,16 +54,17 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	 */
 	__u64 difference = (word ^ flow_word(&entry->flow)) << 16;
 
-	difference |= (word_at(flow, end) ^ word_at(&entry->flow, end)) << 16;
-	difference |=
-		(word_at(flow, offsetof(struct flow, vip)) ^ word_at(&entry->flow, offsetof(struct flow, vip))) >> 48;
-	difference |= ~(states >> (state_of(word) & 31)) & 1;
-	difference |= source_difference(flow, &entry->flow) * reply;
+	difference = or_now(difference, ~(states >> (state_of(word) & 31)) & 1);
+	difference = or_now(difference, (word_at(flow, end) ^ word_at(&entry->flow, end)) << 16);
+	difference = or_now(difference, (word_at(flow, vip) ^ word_at(&entry->flow, vip)) >> 48);
+	difference = or_now(difference, source_difference(flow, &entry->flow) * reply);
 	if (entry->flow.family == FAMILY_V6) {
 		addresses = load_after(word, addresses_in(bucket, way));
 		for (int i = 0; i < 16; i += 8) {
-			difference |= word_at(addresses, whole + i) ^ word_at(&entry->addresses, whole + i);
-			difference |= word_at(addresses, client + i) ^ word_at(&entry->addresses, client + i);
+			difference = or_now(difference,
+					    word_at(addresses, whole + i) ^ word_at(&entry->addresses, whole + i));
+			difference = or_now(difference,
+					    word_at(addresses, client + i) ^ word_at(&entry->addresses, client + i));
 		}
 	}
 	barrier_var(difference);
@@ -152,36 +153,25 @@ struct short_key {
 	__u64 end; /* the VIP's address and port, the protocol and the family. For a reply, the target replaces the VIP */
 };
 
-/* Computes the field "end" of struct short_key for a flow. */
-static __always_inline __u64 short_key_end(const struct flow *flow, enum direction direction)
-{
-	const __u64 end = direction == DIRECTION_FORWARD ? flow->vip | (__u64)flow->vip_port << 32 :
-							   flow->address | (__u64)flow->port << 32;
-
-	return end | (__u64)flow->protocol << 48 | (__u64)flow->family << 56;
-}
-
 /* A record that the fast path has found. The record may be in any state. */
 struct found_flow {
 	struct flow *flow;
 	__u64 word; /* the record's first 8 bytes, which were read before its other fields */
-	__u32 bucket;
-	__u32 way;
+	__u32 id;
 };
 
 /*
- * Whether the record at position "way" matches the key. Describes the record in *found. The CPU must read the record's
+ * Whether this record matches the key. Describes the record in *found. The CPU must read the record's
  * state before its other fields. To enforce that order, load_after() makes found->flow depend on the value of the
  * record's first 8 bytes, which hold the state.
  */
-static __always_inline bool match_short_key(struct found_flow *found, struct flow_bucket *bucket, __u64 way,
-					    const struct short_key *key, enum direction direction)
+static __always_inline bool match_short_key(struct found_flow *found, struct flow *flow, const struct short_key *key,
+					    enum direction direction)
 {
 	__u64 end;
 
-	found->way = way;
-	found->word = flow_word(&bucket->flows[way]);
-	found->flow = load_after(found->word, &bucket->flows[way]);
+	found->word = flow_word(flow);
+	found->flow = load_after(found->word, flow);
 	if (unlikely(!same_client(found->word, key->client)))
 		return false;
 	end = word_at(found->flow, offsetof(struct flow, vip));
@@ -198,46 +188,56 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 }
 
 /*
- * Looks up a flow in its home bucket, for the fast path. For speed, it tries at most four positions in the bucket:
- * - the position that the hash selects, and the position next to it;
- * - two positions whose tag (a short hash) matches.
+ * Looks for a flow at the two positions that its hash prefers. Most flows are there. Only 32 bits of each address are
+ * compared, so for IPv6 the caller must compare the full addresses.
  *
- * So this lookup can miss a flow, or find an old record of the same client. If it finds no record in the right state,
- * the caller must use the general lookup.
- *
- * Only 32 bits of each address are compared. For IPv6, the caller must compare the full addresses.
- *
- * "expected" is the record's likely address family; see record_family(). It decides which positions are tried first.
+ * "expected" is the record's likely address family; see record_family(). It decides which positions are tried.
  */
 static __always_inline bool flow_find_quickly(struct found_flow *found, struct flow_bucket *bucket,
 					      const struct flow_home *home, const struct short_key *key,
-					      enum direction direction, enum family family, enum family expected)
+					      enum direction direction, enum family expected)
 {
-	__u64 way = expected == FAMILY_V6 ? pair_of(home->way) : way_of(home->way), ways;
+	__u64 way = expected == FAMILY_V6 ? pair_of(home->way) : way_of(home->way);
 
-	found->bucket = home->bucket;
+	found->id = flow_id(home->bucket, way);
 	if (expected == FAMILY_V6) /* an IPv6 record spans two cache lines, so load the second one in parallel */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
-	if (match_short_key(found, bucket, way, key, direction))
+	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * Prefetch the bucket's hash tags for the search below. IPv6 flows need that search more often than IPv4 flows,
-	 * because they are more often stored outside the two positions that are tried first.
+	 * Prefetch the bucket's hash tags for flow_find_by_tag(). IPv6 flows need that search more often than IPv4
+	 * flows, because they are more often stored outside the two preferred positions.
 	 */
-	way = second_way(way, expected);
+	way = second_way(found->id, expected);
+	found->id = flow_id(found->id >> WAY_BITS, way);
 	if (expected == FAMILY_V6)
 		bucket_prefetch(bucket, way, FAMILY_V6);
-	if (match_short_key(found, bucket, way, key, direction) && state_of(found->word) != FLOW_REPLACED)
-		return true;
-	ways = tagged_ways(bucket, home->tag);
+	return match_short_key(found, &bucket->flows[way], key, direction) && state_of(found->word) != FLOW_REPLACED;
+}
+
+/*
+ * Looks for a flow that flow_find_quickly() has missed, and returns its id or NO_FLOW. "client" and "end" are the fields
+ * of a struct short_key.
+ *
+ * For speed, only the first two positions with a matching tag are tried. So this lookup can miss a flow, or find an old
+ * record of the same client. If it finds no record in the right state, the caller must use the general lookup.
+ */
+__noinline int flow_find_by_tag(__u32 index, __u32 tag, __u64 client, __u64 end, enum direction direction)
+{
+	const struct short_key key = { .client = client, .end = end };
+	struct flow_bucket *bucket = bucket_find(index);
+	__u64 ways = bucket ? tagged_ways(bucket, tag) : 0;
+	struct found_flow found;
+
 	for (int i = 0; i < 2 && ways; i++, ways &= ways - 1) {
-		way = family == FAMILY_V6 ? pair_of(first_way(ways)) : first_way(ways);
-		if (family == FAMILY_V6)
-			(void)READ_ONCE(bucket->flows[way + 1].client);
-		if (match_short_key(found, bucket, way, key, direction) && state_of(found->word) != FLOW_REPLACED)
-			return true;
+		const __u64 way = first_way(ways);
+
+		(void)READ_ONCE(addresses_in(bucket, way)->none); /* prefetches the addresses of an IPv6 flow */
+		if (match_short_key(&found, &bucket->flows[way], &key, direction) &&
+		    state_of(found.word) != FLOW_REPLACED)
+			return flow_id(index, way);
 	}
-	return false;
+	return NO_FLOW;
 }
 
 #endif

@@ -144,7 +144,7 @@ static __always_inline struct flow *slot_holder(struct port_slot slot)
 /* Returns all ones if the slot has this port, and otherwise 0. */
 static __always_inline __s32 same_port_mask(const struct port_slot *slot, __be16 port)
 {
-	__s32 is_same = ((__s32)(slot->port ^ port) - 1) >> 31;
+	__s32 is_same = ((__s32)(READ_ONCE(slot->port) ^ port) - 1) >> 31;
 
 	barrier_var(is_same); /* keeps the compiler from turning the mask into a branch */
 	return is_same;
@@ -162,11 +162,11 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 	if (!set)
 		return NO_FLOW;
 	first = slot_read(set, home);
-	if (first.slot.port == key->source_port)
+	if (likely(first.slot.port == key->source_port))
 		return first.slot.flow;
 #pragma unroll
 	for (int i = 0; i < PORT_SLOTS; i++)
-		id |= set->slots[i].flow & same_port_mask(&set->slots[i], key->source_port);
+		id = or_now(id, READ_ONCE(set->slots[i].flow) & same_port_mask(&set->slots[i], key->source_port));
 	return id;
 }
 
@@ -328,7 +328,6 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {
-	const __u32 first = home >> SLOT_BITS << SLOT_BITS;
 	__u32 reservations, position, found = 0;
 	union slot_word before;
 
@@ -339,36 +338,41 @@ static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home,
 	 * second byte of "found" is the number of matches, and the low byte is the index if there is only one match.
 	 */
 #pragma unroll
-	for (int i = 0; i < PORT_SLOTS; i++)
+	for (int i = 0; i < PORT_SLOTS; i++) {
 		found += (0x100 + i) & same_port_mask(&set->slots[i], port);
+		barrier_var(found); /* keeps the compiler from saving all 15 results on the stack */
+	}
 	if (found >= 0x200)
 		return NO_SLOT;
-	position = found ? first + (found & 0xff) : home;
+	position = found ? home >> SLOT_BITS << SLOT_BITS | (found & 0xff) : home;
 #pragma clang loop unroll(disable)
-	for (int i = 0; i < PORT_SLOTS; i++) {
+	for (int tries = found ? 1 : PORT_SLOTS; tries; tries--) {
 		before = slot_read(set, position);
-		if (slot_use(before.word) == SLOT_VACANT)
+		if (!before.word || slot_use(before.word) == SLOT_VACANT)
 			return slot_reserve(set, position, before, port, reservations);
-		if (found)
-			break;
-		position = first + (position - first + 1) % PORT_SLOTS;
+		position += position % (1 << SLOT_BITS) == PORT_SLOTS - 1 ? 1 - PORT_SLOTS : 1;
 	}
 	return NO_SLOT;
 }
 
 /* Stores a flow's id in the slot that was reserved for it. If id is NO_FLOW, releases the slot instead. */
-static __always_inline void port_publish(__u32 position, int id)
+static __always_inline void slot_publish(struct port_set *set, __u32 position, int id)
 {
-	struct port_set *set = port_set_of(position);
-	union slot_word published;
+	union slot_word published = slot_read(set, position);
 
-	if (!set)
-		return;
-	published = slot_read(set, position);
 	published.slot.flow = id < 0 ? PORT_VACANT : (__u32)id;
 	if (id >= 0)
 		published.slot.rest = 0;
 	__sync_lock_test_and_set(&slot_in(set, position)->word, published.word);
+}
+
+/* Like slot_publish(), but looks up the slot's set. */
+static __always_inline void port_publish(__u32 position, int id)
+{
+	struct port_set *set = port_set_of(position);
+
+	if (set)
+		slot_publish(set, position, id);
 }
 
 /* The slot at a position that port_search() has returned; all zeros for NO_SLOT. */

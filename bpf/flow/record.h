@@ -2,7 +2,7 @@
 /*
  * Inserts, reads, writes and frees flow records under their bucket's lock.
  *
- * A half-open flow, or a replica of a peer's flow, is never changed in place. The caller copies the record into a
+ * A half-open flow, or a replica of a peer's flow, is changed only under the lock. The caller copies the record into a
  * struct flow_entry, changes the copy, and writes it back under the lock. To hold the lock only briefly, these
  * functions first find the record without the lock, and then take the lock and check that the record still matches.
  */
@@ -82,6 +82,16 @@ static __always_inline bool record_read_per_datagram(struct flow_entry *entry, e
 }
 
 /*
+ * Replaces a record's first 8 bytes, which hold its state. Call this after writing the other fields, because other CPUs
+ * read the state first. The caller must hold the bucket's lock.
+ */
+static __always_inline void record_set_state(struct flow_bucket *bucket, __u64 way, __u64 word)
+{
+	lru_touch(bucket, way, state_of(word));
+	__sync_lock_test_and_set((__u64 *)&bucket->flows[way], word);
+}
+
+/*
  * Writes the caller's changed copy of a flow ("entry") back into the bucket. The caller must hold the bucket's lock.
  */
 static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
@@ -98,8 +108,7 @@ static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 w
 	flow->target = entry->flow.target;
 	__builtin_memcpy((__u64 *)((void *)flow + first), (const __u64 *)((const void *)&entry->flow + first),
 			 sizeof(*flow) - first);
-	lru_touch(bucket, way, entry->flow.state);
-	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
+	record_set_state(bucket, way, flow_word(&entry->flow));
 }
 
 /*
@@ -197,36 +206,35 @@ static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 	return owner;
 }
 
-/* Describes an evicted flow, so that it can be counted after the bucket's lock is released. */
-struct victim {
-	bool exists;
-	bool had_timed_out;
-	__u16 target;
-};
+/*
+ * An evicted flow is counted after the bucket's lock is released. Until then, it is described by its target's index
+ * combined with these flags. One number needs less stack than a struct.
+ */
+#define VICTIM_EXISTS 0x10000
+#define VICTIM_TIMED_OUT 0x20000
 
-static __always_inline struct victim evict(struct flow_bucket *bucket, __u64 way, const struct settings *settings,
-					   __u32 now)
+/* Frees the record that uses the position "way". Returns a description of its flow, or 0 if the position was free. */
+static __always_inline __u32 evict(struct flow_bucket *bucket, __u64 way, const struct settings *settings, __u32 now)
 {
 	__u64 first = pair_of(way);
-	struct victim victim = {};
+	__u32 victim;
 
 	if (bucket->tag[first + 1] != TAG_V6_ADDRESSES)
 		first = way;
 	if (!bucket->tag[first])
-		return victim;
-	victim.exists = true;
-	victim.had_timed_out = has_timed_out(&bucket->flows[first], settings, now);
-	victim.target = bucket->flows[first].target;
+		return 0;
+	victim = or_now(bucket->flows[first].target | VICTIM_EXISTS,
+			has_timed_out(&bucket->flows[first], settings, now) ? VICTIM_TIMED_OUT : 0);
 	bucket_free(bucket, first);
 	return victim;
 }
 
-static __always_inline void count_victim(struct victim victim)
+static __always_inline void count_victim(__u32 victim)
 {
-	if (!victim.exists)
+	if (!victim)
 		return;
-	count_half_open(victim.target, -1);
-	if (!victim.had_timed_out)
+	count_half_open((__u16)victim, -1);
+	if (!(victim & VICTIM_TIMED_OUT))
 		count_reason(REASON_HALF_OPEN_EVICTED);
 }
 
@@ -234,15 +242,18 @@ static __always_inline void count_victim(struct victim victim)
  * Stores the entry at the position "id", and evicts any flow that is there. "inserts" is the bucket's insert count as
  * the caller read it earlier. Returns false if the count has changed, which means that another CPU has inserted a flow.
  */
-static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow_entry *entry, __u32 id, __u32 inserts,
-					 const struct settings *settings)
+__noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 {
-	const bool v6 = record_family(&entry->flow) == FAMILY_V6;
-	struct victim first = {}, second = {};
+	const struct settings *settings = settings_find();
+	struct flow_bucket *bucket = bucket_of(id);
+	__u32 first = 0, second = 0;
 	__u64 way = way_of(id);
 	__u32 now = jiffies();
-	bool is_vacant;
+	bool is_vacant, v6;
 
+	if (!entry || !bucket || !settings)
+		return false;
+	v6 = record_family(&entry->flow) == FAMILY_V6;
 	bpf_spin_lock(&bucket->lock);
 	is_vacant = bucket->inserts == inserts && is_evictable(bucket, way) &&
 		    (!v6 || is_evictable(bucket, pair_of(way) + 1));
@@ -264,38 +275,54 @@ static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow
 	return true;
 }
 
-/* Calls fill_vacancy() for the bucket of "id". Unlike fill_vacancy(), this function is not inlined. */
-__noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
+/*
+ * Returns the entry's home bucket, and stores its insert count in *inserts. Returns NULL if the table may have a record
+ * with the same client address and port.
+ */
+static __always_inline struct flow_bucket *bucket_for_new_client(const struct flow_entry *entry, __u32 *inserts)
 {
-	const struct settings *settings = settings_find();
-	struct flow_bucket *bucket = bucket_of(id);
+	struct flow_bucket *bucket = bucket_find(entry->home.bucket);
 
-	return entry && bucket && settings && fill_vacancy(bucket, entry, id, inserts, settings);
+	if (!bucket)
+		return NULL;
+	/*
+	 * Read the bucket's insert count before its hash tags. If another CPU inserts a flow in between, this CPU's
+	 * insertion then sees a changed count and fails. See also bucket_put().
+	 */
+	*inserts = READ_ONCE(bucket->inserts);
+	bucket = load_after(*inserts, bucket);
+	return bucket->overflowed || tagged_ways(bucket, entry->home.tag) ? NULL : bucket;
 }
 
 /*
- * Inserts a flow quickly if the table has no record with the same client address and port. Returns false if such a
- * record may exist, or if the bucket is full. The caller must then use record_insert().
+ * Stores a half-open flow at one of its two preferred positions. Returns false if neither is free. "bucket" and
+ * "inserts" must come from bucket_for_new_client().
  */
-__noinline bool record_insert_first(struct flow_entry *entry)
+static __always_inline bool record_put_if_free(struct flow_bucket *bucket, struct flow_entry *entry, __u32 inserts)
 {
-	const struct settings *settings = settings_find();
-	struct flow_bucket *bucket = entry ? bucket_find(entry->home.bucket) : NULL;
-	__u32 inserts;
-	int way;
+	const __u8 family = record_family(&entry->flow);
+	const __u64 way = preferred_way(bucket, entry, family);
+	bool is_vacant;
 
-	if (!bucket || !settings)
+	if (!is_free(bucket, way, family) || lru_needs_rescale(bucket))
 		return false;
-	/*
-	 * Read the bucket's insert count before its hash tags. If another CPU inserts a flow in between, fill_vacancy()
-	 * then sees a changed count and fails. See also bucket_put().
-	 */
-	inserts = READ_ONCE(bucket->inserts);
-	bucket = load_after(inserts, bucket);
-	if (bucket->overflowed || tagged_ways(bucket, entry->home.tag))
-		return false;
-	way = bucket_choose_way(bucket, entry);
-	return way >= 0 && fill_vacancy(bucket, entry, flow_id(entry->home.bucket, way), inserts, settings);
+	entry->id = flow_id(entry->home.bucket, way);
+	bpf_spin_lock(&bucket->lock);
+	is_vacant = bucket->inserts == inserts && is_free(bucket, way, family);
+	if (is_vacant)
+		bucket_put(bucket, way, entry);
+	bpf_spin_unlock(&bucket->lock);
+	if (is_vacant)
+		count_half_open(entry->flow.target, 1);
+	return is_vacant;
+}
+
+/* Like record_put_if_free(), but uses any position of the home bucket, and evicts a half-open flow if necessary. */
+static __always_inline bool record_evict_and_put(struct flow_entry *entry, __u32 inserts)
+{
+	struct vacancy vacancy = {};
+
+	return bucket_find_vacancy(entry, entry->home.bucket, &vacancy) && record_put(entry, vacancy.id, inserts);
 }
 
 enum insert_result {

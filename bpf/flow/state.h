@@ -211,15 +211,22 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 	const __u32 active = STATE(FLOW_ESTABLISHED) | STATE(FLOW_CLOSING);
 	const __u32 open = flow->protocol == IPPROTO_UDP ? active : CONFIRMED;
 	bool opens = !is_in(open, from) && is_in(open, to), ends = is_in(open, from) && !is_in(open, to);
-	int activated = is_in(active, to) - is_in(active, from), ports = ports_held(flow, to) - ports_held(flow, from);
+	__u32 event = !is_reported ? 0 : opens ? EVENT_OPENED : ends ? EVENT_CLOSED : 0;
+	__u32 clears_totals = ends || to == FLOW_REPLACED;
+	int activated, ports;
 
-	if (activated || open_delta || ports)
-		count_connections(flow, opens, activated, open_delta, ports);
+	/* Without the barriers, the compiler would keep all inputs of these two values on the stack. */
+	barrier_var(event);
+	barrier_var(clears_totals);
 	if (opens)
 		flow->created = jiffies();
-	if (is_reported && (opens || ends) && wants_events())
-		report_flow(id, opens ? EVENT_OPENED : EVENT_CLOSED, 0, 0);
-	if (ends || to == FLOW_REPLACED)
+	activated = is_in(active, to) - is_in(active, from);
+	ports = ports_held(flow, to) - ports_held(flow, from);
+	if (activated || open_delta || ports)
+		count_connections(flow, opens, activated, open_delta, ports);
+	if (event && wants_events())
+		report_flow(id, event, 0, 0);
+	if (clears_totals)
 		totals_clear(id, flow);
 }
 

@@ -10,7 +10,7 @@
  *
  * Concurrency:
  * - Records are inserted and freed under their bucket's lock. Half-open and replicated flows are also read and changed
- *   under that lock.
+ *   under that lock, except that the XDP fast path reads a flow in its handshake like a confirmed flow.
  * - Packets of confirmed flows take no lock. Addresses and ports do not change while a flow is confirmed, but the
  *   record may be freed and reused. So a reader loads the record's first 8 bytes both before and after the other
  *   fields; see flow_is_unchanged().
@@ -142,15 +142,19 @@ static __always_inline __u8 record_family(const struct flow *flow)
 	return flow->family == FAMILY_V6 ? FAMILY_V6 : target_family(flow);
 }
 
-/*
- * Copies a flow's NAT source address to "address". If the flow uses its VIP as the source, the address is copied from
- * "vip". "words" is the length of the address in 32-bit words.
- */
-static __always_inline void source_address(__be32 *address, const struct flow *flow, const __be32 *vip, int words)
+/* Returns a flow's NAT source address. If the flow uses its VIP as the source, returns "vip". */
+static __always_inline const __be32 *source_address_of(const struct flow *flow, const __be32 *vip)
 {
 	__u32 index = flow->source;
 	const struct own_address *source = index == SOURCE_VIP ? NULL : bpf_map_lookup_elem(&sources, &index);
-	const __be32 *chosen = source ? source->address : vip;
+
+	return source ? source->address : vip;
+}
+
+/* Copies the result of source_address_of() to "address". "words" is the length of the address in 32-bit words. */
+static __always_inline void source_address(__be32 *address, const struct flow *flow, const __be32 *vip, int words)
+{
+	const __be32 *chosen = source_address_of(flow, vip);
 
 #pragma unroll
 	for (int i = 0; i < words; i++)
@@ -187,7 +191,7 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 	for (int i = 0; i < 8; i++) {
 		__u64 differences = four[i] ^ tag * each;
 
-		ways = ways >> 1 | ((differences - each) & ~differences & each << 15);
+		ways = or_now(ways >> 1, (differences - each) & ~differences & each << 15);
 	}
 	/* The loop has compared 8 * 4 values, but a bucket has only 30 tags. The mask removes the two extra results. */
 	return ways >> 8 & 0x007f007f00ff00ffULL;

@@ -128,15 +128,19 @@ static __always_inline enum step hook_translate(hook_context *context, struct sc
 	return xdp_translate(context, scratch);
 }
 
-static __always_inline int xdp_send(const struct packet *packet, const struct hop *hop)
+static __always_inline int xdp_send(__u32 incoming_interface, const struct hop *hop)
 {
-	return hop->interface == packet->interface ? XDP_TX : bpf_redirect(hop->interface, 0);
+	if (hop->interface == incoming_interface)
+		return XDP_TX;
+	bpf_redirect(hop->interface,
+		     0); /* cannot fail without flags; a constant result saves branches in the callers */
+	return XDP_REDIRECT;
 }
 
 static __always_inline int hook_send(hook_context *context, struct scratch *scratch)
 {
 	(void)context;
-	return xdp_send(&scratch->packet, &scratch->rewrite.hop);
+	return xdp_send(scratch->packet.interface, &scratch->rewrite.hop);
 }
 
 __noinline enum step xdp_parse(hook_context *context, struct scratch *scratch)

@@ -103,21 +103,6 @@ static __always_inline void dsr_rewrite(struct rewrite *rewrite, const struct fl
 		rewrite->destination.address[0] = flow->address;
 }
 
-/* Returns the source address for the tunnel's outer header, or NULL if there is none. */
-static __always_inline const __be32 *tunnel_source(const struct rewrite *rewrite)
-{
-	const struct own_address *source;
-	const struct target *target;
-	__u32 index = rewrite->tunnel.source;
-
-	if (!index) {
-		target = bpf_map_lookup_elem(&targets, &(__u32){ rewrite->target });
-		index = target ? target->source : SOURCE_NONE;
-	}
-	source = index ? bpf_map_lookup_elem(&sources, &index) : NULL;
-	return source && source->family == rewrite->tunnel.family ? source->address : NULL;
-}
-
 /*
  * Prepares a packet for direct server return, in place of rewrite_packet(). Decrements the TTL, adds the tunnel header
  * if the flow uses a tunnel, and writes the MAC addresses for the next hop.
@@ -126,22 +111,13 @@ static __always_inline bool dsr_forward(hook_context *context, const struct pack
 					const struct rewrite *rewrite, const struct hop *hop)
 {
 	const struct end_rewrite unchanged = {};
-	const struct tunnel same_family = { .family = packet->family };
 	const __be32 *source;
 
 	if (!rewrite_network(context, packet->family, packet->network, &unchanged, &unchanged, true))
 		return false;
 	if (rewrite->tunnel.family) {
-		source = tunnel_source(rewrite);
-		if (!source)
-			return false;
-		/*
-		 * Both branches have the same effect. The first is a faster special case for IPv4 in IPv4 and IPv6 in
-		 * IPv6: its tunnel argument is a constant, so the compiler omits the code for other tunnel types.
-		 */
-		if (!(rewrite->tunnel.family == same_family.family && !rewrite->tunnel.port ?
-			      tunnel_wrap(context, packet, same_family, source, rewrite->destination.address) :
-			      tunnel_wrap(context, packet, rewrite->tunnel, source, rewrite->destination.address)))
+		source = tunnel_source(rewrite->tunnel.source, rewrite->target, rewrite->tunnel.family);
+		if (!source || !tunnel_wrap(context, packet, rewrite->tunnel, source, rewrite->destination.address))
 			return false;
 	}
 	return rewrite_macs(context, hop);

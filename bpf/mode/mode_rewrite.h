@@ -43,27 +43,6 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		full_nat_rewrite(rewrite, flow, addresses, family, direction);
 }
 
-/*
- * The fast path's version of mode_rewrite(). "flow" must point into the flow table. For a full-NAT reply, this saves a
- * map lookup by taking the source NAT address and port from the packet's destination.
- */
-static __always_inline void mode_rewrite_fast(struct rewrite *rewrite, const struct flow *flow,
-					      const struct packet *packet, enum direction direction,
-					      enum flow_mode mode)
-{
-	const struct flow_addresses *addresses = (const void *)(flow + 1);
-	const bool is_wide = packet->family == FAMILY_V6 || mode & MODE_CROSS_FAMILY;
-	const struct flow_key *key = &packet->key;
-
-	if (direction == DIRECTION_FORWARD || !(mode & MODE_FULL_NAT)) {
-		mode_rewrite(rewrite, flow, addresses, packet->family, direction, mode);
-		return;
-	}
-	mode_rewrite(rewrite, flow, addresses, packet->family, direction, mode & ~MODE_FULL_NAT);
-	end_rewrite_set(&rewrite->destination, is_wide ? 4 : 1, key->destination, key->destination_port,
-			is_wide ? addresses->client : &flow->client, flow->client_port);
-}
-
 /* Fills in scratch->rewrite for the flow in scratch->entry, except for the next hop. */
 __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direction)
 {
@@ -123,18 +102,17 @@ __noinline int mode_translate(hook_context *context, struct scratch *scratch)
 /*
  * The fast path's version of mode_translate(). Returns false, and changes nothing, if the packet needs the slow path.
  */
-static __always_inline bool mode_translate_fast(hook_context *context, const struct packet *packet,
-						const struct rewrite *rewrite, __u32 *delta)
+static __always_inline bool mode_translate_fast(struct tcphdr *tcp, const struct flow *flow, enum direction direction,
+						__u32 *delta)
 {
-	const bool forward = rewrite->direction == DIRECTION_FORWARD;
-	struct tcphdr *tcp;
+	const struct rewrite rewrite = { .sequence_offset = flow->sequence_offset, .scales = flow->scales };
+	const bool forward = direction == DIRECTION_FORWARD;
 
-	if (!(rewrite->mode & MODE_SPLICED))
+	if (likely(!is_spliced(flow)))
 		return true;
-	tcp = tcp_header(context, packet);
-	if (!tcp || (forward && tcp->doff * 4 > sizeof(*tcp))) /* only the slow path can translate SACK options */
+	if (forward && tcp->doff * 4 > sizeof(*tcp)) /* only the slow path can translate SACK options */
 		return false;
-	*delta = splice_header(tcp, rewrite, forward);
+	*delta = splice_header(tcp, &rewrite, forward);
 	return true;
 }
 

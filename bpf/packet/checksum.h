@@ -29,6 +29,15 @@ static __always_inline __u16 checksum_fold(__u64 sum)
 	return sum * 0x0001000100010001ULL >> 48;
 }
 
+/*
+ * Like checksum_fold(), but for a sum between -2^39 and 2^39. Adding a multiple of 0xffff makes the sum positive without
+ * changing its one's complement value. The result is never 0.
+ */
+static __always_inline __u16 checksum_fold_signed(__s64 sum)
+{
+	return checksum_fold(sum + (0xffffLL << 24));
+}
+
 /* Whether checksum_fold(sum) == value, treating 0 and 0xffff as equal. */
 static __always_inline bool checksum_folds_to(__u64 sum, __u16 value)
 {

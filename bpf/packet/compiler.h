@@ -62,6 +62,17 @@ static __always_inline __u32 elapsed(__u32 from, __u32 to)
 	return passed < 0 ? 0 : passed;
 }
 
+/*
+ * Returns one | other, and makes the compiler compute the result at this point. In a series of ORs, the compiler would
+ * otherwise load all operands first, and save them on the stack.
+ */
+static __always_inline __u64 or_now(__u64 one, __u64 other)
+{
+	one |= other;
+	barrier_var(one);
+	return one;
+}
+
 static __always_inline __u32 min_u32(__u32 one, __u32 other)
 {
 	return one < other ? one : other;

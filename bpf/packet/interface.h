@@ -87,7 +87,7 @@ static __always_inline bool is_for_this_host(const void *frame, __u32 interface,
 {
 	__u64 key = local_mac_key(frame, interface);
 
-	return settings->local_macs[interface % LOCAL_MAC_SLOTS] == key || is_local_mac(key);
+	return likely(settings->local_macs[interface % LOCAL_MAC_SLOTS] == key) || is_local_mac(key);
 }
 
 #endif

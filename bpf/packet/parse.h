@@ -269,8 +269,8 @@ static __always_inline bool has_plain_transport(const struct packet *packet, con
 }
 
 /*
- * Copies the header fields of a frame that parse_plain_family() has accepted. "family" must be a compile-time
- * constant.
+ * Copies the header fields of a frame from frame_of(). They are meaningful only if has_plain_headers() is true. "family"
+ * must be a compile-time constant.
  */
 static __always_inline void read_plain_headers(struct packet *packet, const void *frame, enum family family)
 {
@@ -305,34 +305,48 @@ static __always_inline void read_plain_headers(struct packet *packet, const void
 	packet->tcp_flags = packet->key.protocol == IPPROTO_TCP ? ((const __u8 *)tcp)[13] : 0;
 }
 
-/*
- * Parses the common case: unfragmented TCP or UDP without IP options or extension headers. This is 13 ns faster than
- * parse_any(). "family" must be a compile-time constant.
- *
- * Returns a pointer to the frame, whose bounds have been checked up to the end of a TCP header. Returns NULL for any
- * other packet. Also returns NULL if an address is a loopback address, because output/guard.h must check such packets.
- */
-static __always_inline void *parse_plain_family(hook_context *context, struct packet *packet, enum family family)
+/* Returns the frame if it is long enough for an IP header of this family and a TCP header, or else NULL. */
+static __always_inline void *frame_of(const hook_context *context, enum family family)
 {
-	const __u32 transport = ETH_HLEN + ip_header_length(family);
-	void *frame = packet_at(context, 0, transport + sizeof(struct tcphdr));
-	struct packet candidate = {};
+	return packet_at(context, 0, ETH_HLEN + ip_header_length(family) + sizeof(struct tcphdr));
+}
+
+/*
+ * Recognizes the common case: unfragmented TCP or UDP without IP options or extension headers. "frame" must come from
+ * frame_of(). The caller must also check the EtherType, and that the frame is as long as the IP header says.
+ *
+ * Returns false if an address is a loopback address, because output/guard.h must check such packets.
+ */
+static __always_inline bool has_plain_headers(const void *frame, enum family family)
+{
+	struct packet packet = {};
+
+	if (!(family == FAMILY_V4 ? is_plain_ipv4(frame + ETH_HLEN) : is_plain_ipv6(frame + ETH_HLEN)))
+		return false;
+	read_plain_headers(&packet, frame, family);
+	return has_plain_transport(&packet, frame + packet.transport);
+}
+
+static __always_inline bool is_in_first_buffer(const hook_context *context, const struct packet *packet,
+					       const void *frame)
+{
+	/* Compare lengths, not pointers. Linux 6.1 does not know that a byte-swapped length is small enough for a pointer. */
+	return ETH_HLEN + packet->bytes <= (__u64)(packet_pointer(context, data_end) - frame);
+}
+
+/* Parses a packet that has_plain_headers() accepts, and returns false for any other. This is 13 ns faster than parse_any(). */
+static __always_inline bool parse_plain_family(hook_context *context, struct packet *packet, enum family family)
+{
+	const void *frame = frame_of(context, family);
 
 	if (!frame || ethertype(frame) != bpf_htons(family == FAMILY_V4 ? ETH_P_IP : ETH_P_IPV6) ||
-	    !(family == FAMILY_V4 ? is_plain_ipv4(frame + ETH_HLEN) : is_plain_ipv6(frame + ETH_HLEN)))
-		return NULL;
-	/*
-	 * Read into a temporary copy first. If the packet is not plain TCP or UDP, it goes to parse_any(), which
-	 * expects the ports in *packet to still be 0.
-	 */
-	read_plain_headers(&candidate, frame, family);
-	if (!has_plain_transport(&candidate, frame + transport))
-		return NULL;
+	    !has_plain_headers(frame, family))
+		return false;
 	read_plain_headers(packet, frame, family);
-	if (likely(frame + ETH_HLEN + packet->bytes <= packet_pointer(context, data_end)))
-		return frame;
+	if (likely(is_in_first_buffer(context, packet, frame)))
+		return true;
 	packet->flags |= PACKET_MULTI_BUFFER;
-	return ETH_HLEN + packet->bytes <= hook_length(context) ? frame : NULL;
+	return ETH_HLEN + packet->bytes <= hook_length(context);
 }
 
 static __always_inline bool parse_plain(hook_context *context, struct packet *packet)

@@ -74,6 +74,13 @@ static __always_inline void addresses_write(hook_context *context, void *header,
 	}
 }
 
+static __always_inline void ttl_decrement(hook_context *context, void *header, __u8 family)
+{
+	const struct end_rewrite unchanged = {};
+
+	addresses_write(context, header, family, &unchanged, &unchanged, true);
+}
+
 /* Writes the ports into a TCP or UDP header. Both protocols have their ports at the same position. */
 static __always_inline void ports_write(struct udphdr *ports, const struct end_rewrite *source,
 					const struct end_rewrite *destination)

@@ -21,14 +21,31 @@ static __always_inline __u32 tunnel_entropy(__be32 client, __be16 client_port)
 	return hash_mix(0, (__u64)client << 16 | client_port) >> 44;
 }
 
-/* Fills in the outer header's fields. The traffic class and the DF bit are copied from the inner header. */
-static __always_inline bool tunnel_inherit(hook_context *context, const struct packet *packet, struct ip_fields *outer)
+/*
+ * Returns the source address for a tunnel's outer header, or NULL if there is none. "index" is the field "source" of
+ * struct tunnel, and "target_index" is the flow's target.
+ */
+static __always_inline const __be32 *tunnel_source(__u32 index, __u32 target_index, __u8 family)
 {
-	const struct iphdr *inner = packet_at(context, ETH_HLEN, sizeof(*inner));
+	const struct own_address *source;
+	const struct target *target;
+
+	if (!index) {
+		target = bpf_map_lookup_elem(&targets, &target_index);
+		if (!target || !target->source)
+			return NULL;
+		index = target->source;
+	}
+	source = bpf_map_lookup_elem(&sources, &(__u32){ index });
+	return source && source->family == family ? source->address : NULL;
+}
+
+/* Fills in the outer header's fields. The traffic class and the DF bit are copied from the inner header. */
+static __always_inline void tunnel_inherit(struct ip_fields *outer, const struct packet *packet,
+					   const struct iphdr *inner)
+{
 	const bool v4 = packet->family == FAMILY_V4;
 
-	if (!inner)
-		return false;
 	outer->protocol = v4 ? IPPROTO_IPIP : IPPROTO_IPV6;
 	outer->traffic_class = traffic_class_of(inner, packet->family);
 	outer->ttl = FRESH_TTL;
@@ -41,7 +58,6 @@ static __always_inline bool tunnel_inherit(hook_context *context, const struct p
 	 * same outer addresses. If the inner ID were just copied, the target could mix up the two clients' fragments.
 	 */
 	outer->identification = outer->label + inner->id + inner->frag_off;
-	return true;
 }
 
 static __always_inline bool gue_write(hook_context *context, struct tunnel tunnel, struct ip_fields *outer)
@@ -68,10 +84,13 @@ static __always_inline bool gue_write(hook_context *context, struct tunnel tunne
 static __always_inline bool tunnel_wrap(hook_context *context, const struct packet *packet, struct tunnel tunnel,
 					const __be32 *from, const __be32 *to)
 {
+	const struct iphdr *inner = packet_at(context, ETH_HLEN, sizeof(*inner));
 	struct ip_fields outer;
 
-	return tunnel_inherit(context, packet, &outer) && hook_make_room(context, tunnel) &&
-	       (!tunnel.port || gue_write(context, tunnel, &outer)) &&
+	if (!inner)
+		return false;
+	tunnel_inherit(&outer, packet, inner);
+	return hook_make_room(context, tunnel) && (!tunnel.port || gue_write(context, tunnel, &outer)) &&
 	       ip_write(context, tunnel.family, &outer, from, to);
 }
 

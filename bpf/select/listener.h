@@ -5,19 +5,20 @@
 
 #include "packet/interface.h"
 
-/* Returns the flags (enum port_bit) that are set for a port number. */
-static __always_inline __u32 port_bits(__be16 port)
+/* Whether a port has a flag in the port filter. "tcp_bit" is the flag for TCP; the flag for UDP is the next higher bit. */
+static __always_inline bool port_has(__be16 port, __u8 protocol, enum port_bit tcp_bit)
 {
-	__u32 number = bpf_ntohs(port);
-	__u32 index = number >> 4;
-	__u64 *word = bpf_map_lookup_elem(&ports, &index);
+	__u32 number = bpf_ntohs(port), index = number >> 4;
+	__u32 shift =
+		4 * number + (((protocol ^ IPPROTO_TCP) + 255) >> 8); /* adds (protocol != TCP) without a branch */
+	const __u64 *word = bpf_map_lookup_elem(&ports, &index);
 
-	return word ? (*word >> (4 * (number & 15))) & 15 : 0;
+	return word && *word >> shift % 64 & tcp_bit;
 }
 
 static __always_inline bool is_listener_port(__be16 port, __u8 protocol)
 {
-	return port_bits(port) & (protocol == IPPROTO_TCP ? PORT_LISTENER_TCP : PORT_LISTENER_UDP);
+	return port_has(port, protocol, PORT_LISTENER_TCP);
 }
 
 static __always_inline bool to_listener_port(const struct flow_key *key)
@@ -27,7 +28,7 @@ static __always_inline bool to_listener_port(const struct flow_key *key)
 
 static __always_inline bool from_target_port(const struct flow_key *key)
 {
-	return port_bits(key->source_port) & (key->protocol == IPPROTO_TCP ? PORT_TARGET_TCP : PORT_TARGET_UDP);
+	return port_has(key->source_port, key->protocol, PORT_TARGET_TCP);
 }
 
 /*

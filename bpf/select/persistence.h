@@ -33,13 +33,11 @@ __noinline int member_on_server(struct choice *choice, struct persistence *store
 }
 
 /* Returns the index of the target that the client's latest connection used, or -1 if that target no longer exists. */
-__noinline int latest_target(struct persistence *stored)
+static __always_inline int latest_target(const struct persistence *stored)
 {
 	struct target_key key = {};
 	const __u32 *known;
 
-	if (!stored)
-		return -1;
 	key.port = stored->port;
 	key.family = stored->family;
 	__builtin_memcpy(key.address, stored->address, sizeof(key.address));

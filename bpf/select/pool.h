@@ -23,6 +23,8 @@
 
 /* The search for the least loaded target stops after this many targets, unless all of them are full. */
 #define LEAST_SAMPLE 64
+/* The number of targets that one function call compares. A call costs as much as a comparison. */
+#define LEAST_BATCH 8
 /* Multiplying by 2^64 / phi spreads consecutive numbers evenly (Fibonacci hashing). */
 #define GOLDEN_RATIO 0x9e3779b97f4a7c15ULL
 
@@ -61,26 +63,23 @@ struct search {
 };
 
 /*
- * Compares active target number n with the best target so far, and keeps the better one in *search. Returns whether the
- * best target has spare capacity. To avoid a slow division, the two ratios load / weight are compared by
- * cross-multiplying.
+ * Compares active target number n with the best target so far, and keeps the better one in *search. To avoid a slow
+ * division, the two ratios load / weight are compared by cross-multiplying.
  */
-__noinline bool compare_member(struct search *search, __u32 n)
+static __always_inline void compare_member(struct search *search, __u32 n)
 {
 	const struct load *load;
 	__u32 expected, weight;
 	bool has_room;
 	__u16 target;
 
-	if (!search)
-		return true;
 	n = search->list.first + (n < search->list.active ? n : n - search->list.active);
 	target = member_word(n);
 	weight =
 		search->list.has_weights ? (__u16)member_word(n + search->list.active + search->list.draining) ?: 1 : 1;
 	load = load_of(target);
 	if (!load || load_is_full(load))
-		return search->has_room;
+		return;
 	expected = load_expected(load, search->now);
 	has_room = !load->limit || expected < load->limit;
 	if (has_room != search->has_room ?
@@ -91,21 +90,38 @@ __noinline bool compare_member(struct search *search, __u32 n)
 		search->target = target;
 		search->has_room = has_room;
 	}
+}
+
+/*
+ * Compares "count" targets, but at most LEAST_BATCH, starting at number "first". Returns whether the best target so far
+ * has spare capacity.
+ */
+__noinline bool compare_members(struct search *search, __u32 first, __u32 count)
+{
+	if (!search)
+		return true;
+#pragma clang loop unroll(disable)
+	for (__u32 i = 0; i < LEAST_BATCH && i < count; i++) {
+		barrier_var(
+			count); /* keeps the compiler from merging the two limits, so the verifier sees the constant one */
+		compare_member(search, first + i);
+	}
 	return search->has_room;
 }
 
 /* The target with the fewest connections relative to its weight; -1 if all are full. */
 static __always_inline int least_loaded(const struct choice *choice, __u32 preferred, __u32 now)
 {
-	struct search search = { .list = member_list_of(choice->slice), .load = 1, .preferred = preferred, .now = now };
+	struct search search = { .load = 1, .preferred = preferred, .now = now };
 	__u32 from;
 
+	search.list = member_list_of(choice->slice);
 	if (!search.list.active)
-		return load_is_full(load_of(preferred)) ? -1 : (int)preferred;
+		return load_is_full(load_of(READ_ONCE(search.preferred))) ? -1 : READ_ONCE(search.preferred);
 	from = search.list.active > LEAST_SAMPLE ? choice->slot % search.list.active : 0;
 #pragma clang loop unroll(disable)
-	for (__u32 n = 0; n < MEMBERS_SEARCHED && n < READ_ONCE(search.list.active); n++)
-		if (compare_member(&search, from + n) && n + 1 >= LEAST_SAMPLE)
+	for (__u32 n = 0; n < MEMBERS_SEARCHED && n < READ_ONCE(search.list.active); n += LEAST_BATCH)
+		if (compare_members(&search, from + n, search.list.active - n) && n + LEAST_BATCH >= LEAST_SAMPLE)
 			break;
 	return search.weight ? search.target : -1;
 }
@@ -189,6 +205,14 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	return index < 0 ? -REASON_TARGET_FULL : index;
 }
 
+/* Whether pool_commit() has anything to record. */
+static __always_inline bool pool_needs_commit(const struct service *service, const struct choice *choice,
+					      const struct settings *settings)
+{
+	return choice->has_turn || choice->client || service->flags & SERVICE_LEAST ||
+	       settings->flags & SETTINGS_LIMIT_CONNECTIONS;
+}
+
 /*
  * Records the choice that pool_select() made, once the flow has been opened. Advances the round robin counter, and
  * counts a pending handshake for the target. If the client has no session persistence entry yet, also caches the
@@ -236,7 +260,9 @@ static __always_inline enum reason select_target(const struct packet *packet, co
 	index = service->flags & SERVICE_STORED ?
 			persistent_target((struct packet *)packet, (struct service *)service, choice) :
 			-1;
-	*target = index = pool_select((struct packet *)packet, (struct service *)service, choice, index);
+	if (index < 0 || is_target_full(index, settings))
+		index = pool_select((struct packet *)packet, (struct service *)service, choice, index);
+	*target = index;
 	return index < 0 ? -index : REASON_NONE;
 }
 

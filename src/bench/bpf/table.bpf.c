@@ -172,10 +172,9 @@ __noinline int look_once(bool really)
 		return 0;
 	}
 	bucket = bucket_find(home.bucket);
-	if (bucket &&
-	    flow_find_quickly(&found, bucket, &home, &key, DIRECTION_FORWARD, entry->flow.family, entry->flow.family))
+	if (bucket && flow_find_quickly(&found, bucket, &home, &key, DIRECTION_FORWARD, entry->flow.family))
 		walk->sum += found.flow->target;
-	else
+	else if (flow_find_by_tag(home.bucket, home.tag, key.client, key.end, DIRECTION_FORWARD) == NO_FLOW)
 		walk->missed++;
 	return 0;
 }

@@ -1,0 +1,347 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Rewrites, counts and sends a packet whose flow the XDP fast path has found. The packet is left unchanged for the slow
+ * path if its next hop is not cached, or if XDP cannot send it.
+ */
+#ifndef WEIR_FAST_FORWARD_H
+#define WEIR_FAST_FORWARD_H
+
+#include "fast_lookup.h"
+#include "flow/counts.h"
+#include "output/next_hop.h"
+
+/* The fast path returns one of these values instead of a verdict if it has not sent the packet. */
+enum fast_result {
+	SLOW_PATH = -1, /* continue with balance() */
+	FAST_TAKE_PORT = -2, /* continue with balance() at STEP_TAKE_PORT, to search for a NAT source port */
+	FAST_FLOW = -3, /* the :per-datagram code has declined the packet, so look for an ordinary flow */
+	FAST_REWRITE_FAILED = -4, /* the kernel has refused to resize the packet, so drop it */
+	/*
+	 * Another CPU has freed the flow's record during the rewrite, so the packet may be wrong and must be dropped. The
+	 * new values are copied straight from the record to the packet, because BPF has too few registers to hold them.
+	 */
+	FAST_FLOW_GONE = -5,
+};
+
+/*
+ * Whether a fresh next hop is cached for a flow's packet. For a reply, the hop is copied to *to_client.
+ *
+ * The slow path must check once a second that a UDP flow's target is still usable. When that check is due, this
+ * function returns false for the client's packet.
+ */
+static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
+					   const struct target_counters *counters, enum direction direction,
+					   const struct settings *settings, __u32 now)
+{
+	const struct flow *flow = found->flow;
+
+	if (direction == DIRECTION_REPLY)
+		return client_hop_read(to_client, flow, found->word, settings, now);
+	if (flow->protocol == IPPROTO_UDP && now - flow->target_checked >= settings->hz)
+		return false;
+	return target_hop_is_fresh(counters, settings, now);
+}
+
+/* Whether a packet that extends beyond its first buffer is complete, and the outgoing interface accepts it. */
+__noinline bool can_send_multi_buffer(hook_context *context, __u32 bytes, __u32 interface)
+{
+	return ETH_HLEN + bytes <= hook_length(context) && interface_has(interface, LINK_SCATTERED);
+}
+
+/* Whether XDP can send the packet to this next hop, taking any translation between IPv4 and IPv6 into account. */
+static __always_inline bool can_send_at_xdp(hook_context *context, struct packet *packet, const void *frame,
+					    const struct hop *hop, bool changes_family)
+{
+	struct hop adapted = { .interface = hop->interface, .mtu = hop->mtu };
+
+	reread(packet, frame);
+	if (changes_family)
+		hop_cross_family(context, packet, &adapted);
+	if (unlikely(must_defer_to_tc(packet, &adapted)))
+		return false;
+	return likely(is_in_first_buffer(context, packet, frame)) ||
+	       can_send_multi_buffer(context, packet->bytes, adapted.interface);
+}
+
+/* A packet's next hop, and the counters of its flow's target. */
+struct fast_route {
+	struct target_counters *counters;
+	const struct hop *hop;
+};
+
+/*
+ * Fills in *route, and restarts the flow's idle timeout. Returns false if the packet needs the slow path. For a reply,
+ * the next hop is stored in *to_client.
+ */
+static __always_inline bool route_found(struct fast_route *route, union hop_words *to_client, hook_context *context,
+					struct packet *packet, const void *frame, const struct found_flow *found,
+					enum direction direction, bool changes_family, const struct settings *settings)
+{
+	__u32 now;
+
+	route->counters = counters_of(found->flow->target);
+	now = jiffies();
+	if (unlikely(!route->counters || !has_cached_hop(to_client, found, route->counters, direction, settings, now)))
+		return false;
+	route->hop = direction == DIRECTION_REPLY ? &to_client->hop : &route->counters->hop;
+	if (unlikely(!can_send_at_xdp(context, packet, frame, route->hop, changes_family)))
+		return false;
+	if (unlikely((__s32)(now - found->flow->seen) >= (__s32)settings->hz))
+		found->flow->seen = now;
+	return true;
+}
+
+/* Counts a packet for its target and proxy. An established flow's own counters are updated too. */
+static __always_inline void count_found(struct packet *packet, const void *frame, const struct found_flow *found,
+					struct target_counters *counters, enum direction direction,
+					const struct settings *settings)
+{
+	reread(packet, frame);
+	count_traffic(counters, flow_proxy(found->flow), found->flow->target, direction, packet->bytes);
+	if (unlikely(settings->flags & SETTINGS_TOTALS) && state_of(found->word) == FLOW_ESTABLISHED) {
+		reread(packet, frame);
+		totals_count(found->id, found->flow, direction, packet->bytes);
+	}
+}
+
+/* Sends a packet and returns the verdict, unless the packet's rewrite has failed (is_rewritten is false). */
+static __always_inline int send_rewritten(bool is_rewritten, hook_context *context, const struct hop *hop)
+{
+	return likely(is_rewritten) ? xdp_send(context->ingress_ifindex, hop) : FAST_REWRITE_FAILED;
+}
+
+/*
+ * Replaces an address in a frame. Returns the new words minus the old words, which is the checksum delta before it is
+ * folded. "family" must be a constant.
+ */
+static __always_inline __s64 address_replace(__be32 *address, const __be32 *replacement, enum family family)
+{
+	__s64 difference = 0;
+
+#pragma unroll
+	for (int i = 0; i < (family == FAMILY_V4 ? 1 : 4); i++) {
+		const __be32 word = READ_ONCE(replacement[i]);
+
+		difference += (__s64)word - address[i];
+		address[i] = word;
+		barrier_var(difference); /* keeps the compiler from saving all words on the stack */
+	}
+	return difference;
+}
+
+static __always_inline __s64 port_replace(__be16 *port, __be16 replacement)
+{
+	const __s64 difference = (__s64)replacement - *port;
+
+	*port = replacement;
+	return difference;
+}
+
+/*
+ * Applies NAT or full NAT, like rewrite_packet(). "header_delta" is the checksum delta of earlier changes to the TCP
+ * header. Returns the total checksum delta.
+ */
+static __always_inline __s64 translate_in_place(struct packet *packet, void *frame, const struct flow *flow,
+						enum direction direction, __s64 header_delta)
+{
+	const bool v4 = packet->family == FAMILY_V4;
+	const struct flow_addresses *addresses = (const void *)(flow + 1);
+	const __be32 *vip = v4 ? &flow->vip : addresses->vip;
+	struct iphdr *ip4 = frame + ETH_HLEN;
+	struct ipv6hdr *ip6 = frame + ETH_HLEN;
+	struct tcphdr *tcp = frame + packet->transport;
+	struct udphdr *udp = frame + packet->transport;
+	__be32 *source = v4 ? &ip4->saddr : ip6->saddr.in6_u.u6_addr32;
+	__be32 *destination = v4 ? &ip4->daddr : ip6->daddr.in6_u.u6_addr32;
+	__s64 delta = 0;
+
+	if (direction == DIRECTION_FORWARD) {
+		if (mode_translates_source(flow)) {
+			delta = address_replace(source, source_address_of(flow, vip), packet->family);
+			header_delta += port_replace(&tcp->source, flow->source_port);
+		}
+		delta += address_replace(destination, v4 ? &flow->address : addresses->target, packet->family);
+		header_delta += port_replace(&tcp->dest, flow->port);
+	} else {
+		if (mode_translates_source(flow)) {
+			delta = address_replace(destination, v4 ? &flow->client : addresses->client, packet->family);
+			header_delta += port_replace(&tcp->dest, flow->client_port);
+		}
+		delta += address_replace(source, vip, packet->family);
+		header_delta += port_replace(&tcp->source, flow->vip_port);
+	}
+	if (v4) {
+		ip4->ttl--;
+		ip4->check = ~checksum_fold_signed(delta + TTL_DELTA - ip4->check);
+	} else {
+		ip6->hop_limit--;
+	}
+	delta += header_delta;
+	reread(packet, frame);
+	if (likely(!is_udp(packet)))
+		tcp->check = checksum_fold_signed(tcp->check - delta);
+	else if (udp->check) /* 0 means that the datagram has no checksum */
+		udp->check = checksum_fold_signed(udp->check - delta);
+	return delta;
+}
+
+/* Forwards a packet by direct server return, without a tunnel. */
+static __always_inline int forward_by_mac(hook_context *context, struct packet *packet, void *frame,
+					  const struct found_flow *found, const struct fast_route *route,
+					  const struct settings *settings)
+{
+	if (unlikely(!flow_is_unchanged(found->flow, found->word, route->hop->interface)))
+		return SLOW_PATH;
+	ttl_decrement(context, frame + ETH_HLEN, packet->family);
+	macs_write(frame, route->hop);
+	count_found(packet, frame, found, route->counters, DIRECTION_FORWARD, settings);
+	return xdp_send(context->ingress_ifindex, route->hop);
+}
+
+/* Like rewrite_dependency(), but for a tunnel's outer addresses after they have been written to the frame. */
+static __always_inline __u32 outer_dependency(const void *frame, enum family family)
+{
+	const struct iphdr *ip4 = frame + ETH_HLEN;
+	const struct ipv6hdr *ip6 = frame + ETH_HLEN;
+
+	return family == FAMILY_V4 ? ip4->saddr ^ ip4->daddr :
+				     ip6->saddr.in6_u.u6_addr32[0] ^ address_word(ip6->daddr.in6_u.u6_addr32);
+}
+
+/* Forwards a packet by direct server return, through a tunnel for IPv4 in IPv4 or IPv6 in IPv6. */
+static __always_inline int forward_ip_in_ip(hook_context *context, struct packet *packet, void *frame,
+					    const struct found_flow *found, const struct fast_route *route,
+					    const struct settings *settings)
+{
+	const struct tunnel kind = { .family = packet->family };
+	const struct flow *flow = found->flow;
+	const struct flow_addresses *addresses = (const void *)(flow + 1);
+	const __u32 overhead = tunnel_overhead(kind);
+	struct ip_fields outer;
+	const __be32 *source;
+
+	reread(packet, frame);
+	if (unlikely(packet->bytes + overhead > route->hop->mtu))
+		return SLOW_PATH;
+	source = tunnel_source(flow->tunnel.source, flow->target, kind.family);
+	if (unlikely(!source))
+		return SLOW_PATH;
+	count_found(packet, frame, found, route->counters, DIRECTION_FORWARD, settings);
+	ttl_decrement(context, frame + ETH_HLEN, packet->family);
+	if (unlikely(!hook_make_room(context, kind)))
+		return FAST_REWRITE_FAILED;
+	frame = packet_at(context, 0, overhead + packet->transport + sizeof(struct tcphdr));
+	if (unlikely(!frame))
+		return FAST_REWRITE_FAILED;
+	macs_write(frame, route->hop);
+	reread(packet, frame + overhead);
+	tunnel_inherit(&outer, packet, frame + overhead + ETH_HLEN);
+	if (unlikely(!ip_write(context, kind.family, &outer, source,
+			       kind.family == FAMILY_V4 ? &flow->address : addresses->target)))
+		return FAST_REWRITE_FAILED;
+	if (unlikely(!flow_is_unchanged(flow, found->word,
+					outer_dependency(frame, kind.family) + route->hop->interface)))
+		return FAST_FLOW_GONE;
+	return xdp_send(context->ingress_ifindex, route->hop);
+}
+
+/* Forwards a packet that is translated between IPv4 and IPv6. */
+static __always_inline int forward_to_other_family(hook_context *context, struct packet *packet, void *frame,
+						   const struct found_flow *found, enum direction direction,
+						   const struct settings *settings)
+{
+	union hop_words to_client;
+	struct fast_route route;
+	struct rewrite rewrite;
+	__u32 mode_delta = 0;
+
+	reread(packet, frame);
+	if (packet->family == FAMILY_V4 && direction == DIRECTION_FORWARD &&
+	    unlikely(!(settings->cross_family_listeners & cross_family_bit(packet))))
+		((struct settings *)settings)->cross_family_listeners |= cross_family_bit(packet);
+	if (!route_found(&route, &to_client, context, packet, frame, found, direction, true, settings) ||
+	    !mode_translate_fast(frame + packet->transport, found->flow, direction, &mode_delta))
+		return SLOW_PATH;
+	count_found(packet, frame, found, route.counters, direction, settings);
+	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction,
+		     MODE_FULL_NAT | MODE_CROSS_FAMILY);
+	if (unlikely(!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite) + mode_delta)))
+		return FAST_FLOW_GONE;
+	reread(packet, frame);
+	return send_rewritten(rewrite_to_other_family(context, packet, &rewrite, route.hop, mode_delta), context,
+			      route.hop);
+}
+
+static __always_inline int forward_with_new_header_of(hook_context *context, __u32 id, __u64 word,
+						      enum direction direction, enum family family)
+{
+	const struct settings *settings = settings_find();
+	struct found_flow found = { .flow = flow_at(id), .word = word, .id = id };
+	struct packet packet = { .family = family, .interface = context->ingress_ifindex };
+	void *frame = frame_of(context, family);
+	struct fast_route route;
+	struct rewrite rewrite;
+
+	if (!settings || !found.flow || !frame)
+		return SLOW_PATH;
+	found.flow = load_after(word, found.flow);
+	if (direction == DIRECTION_REPLY)
+		return forward_to_other_family(context, &packet, frame, &found, DIRECTION_REPLY, settings);
+	if (!mode_keeps_addresses(found.flow->mode))
+		return forward_to_other_family(context, &packet, frame, &found, DIRECTION_FORWARD, settings);
+	if (!route_found(&route, NULL, context, &packet, frame, &found, DIRECTION_FORWARD, false, settings))
+		return SLOW_PATH;
+	mode_rewrite(&rewrite, found.flow, (const void *)(found.flow + 1), family, DIRECTION_FORWARD, MODE_DSR);
+	reread(&packet, frame);
+	if (!flow_is_unchanged(found.flow, word, rewrite_dependency(&rewrite)) ||
+	    packet.bytes + tunnel_overhead(rewrite.tunnel) > route.hop->mtu)
+		return SLOW_PATH;
+	count_found(&packet, frame, &found, route.counters, DIRECTION_FORWARD, settings);
+	reread(&packet, frame);
+	return send_rewritten(mode_forward_fast(context, &packet, &rewrite, route.hop), context, route.hop);
+}
+
+/*
+ * Forwards a packet that needs a GUE header or an IP header of the other family. This function is not inlined, because
+ * its stack usage would then be added to that of the slow path.
+ */
+__noinline int forward_with_new_header(hook_context *context, __u32 id, __u64 word, enum direction direction,
+				       __u32 family)
+{
+	return family == FAMILY_V4 ? forward_with_new_header_of(context, id, word, direction, FAMILY_V4) :
+				     forward_with_new_header_of(context, id, word, direction, FAMILY_V6);
+}
+
+/* Forwards a packet in its flow's mode. Returns a verdict or SLOW_PATH. */
+static __always_inline int forward_found(hook_context *context, struct packet *packet, void *frame,
+					 const struct found_flow *found, enum direction direction,
+					 const struct settings *settings)
+{
+	const struct flow *flow = found->flow;
+	union hop_words to_client;
+	struct fast_route route;
+	__u32 mode_delta = 0;
+	__s64 delta;
+
+	if (unlikely(flow->mode & MODE_CROSS_FAMILY))
+		return forward_with_new_header(context, found->id, found->word, direction, packet->family);
+	if (!route_found(&route, &to_client, context, packet, frame, found, direction, false, settings))
+		return SLOW_PATH;
+	if (direction == DIRECTION_FORWARD && mode_keeps_addresses(flow->mode)) {
+		if (flow->tunnel.family == packet->family && !flow->tunnel.port)
+			return forward_ip_in_ip(context, packet, frame, found, &route, settings);
+		if (!flow->tunnel.family)
+			return forward_by_mac(context, packet, frame, found, &route, settings);
+		return forward_with_new_header(context, found->id, found->word, direction, packet->family);
+	}
+	if (!mode_translate_fast(frame + packet->transport, flow, direction, &mode_delta))
+		return SLOW_PATH;
+	macs_write(frame, route.hop);
+	delta = translate_in_place(packet, frame, flow, direction, mode_delta);
+	if (unlikely(!flow_is_unchanged(flow, found->word, delta + route.hop->interface)))
+		return FAST_FLOW_GONE;
+	count_found(packet, frame, found, route.counters, direction, settings);
+	return xdp_send(context->ingress_ifindex, route.hop);
+}
+
+#endif
