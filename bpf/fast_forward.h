@@ -236,9 +236,10 @@ static __always_inline int forward_ip_in_ip(hook_context *context, struct packet
 	macs_write(frame, route->hop);
 	reread(packet, frame + overhead);
 	tunnel_inherit(&outer, packet, frame + overhead + ETH_HLEN);
-	if (unlikely(!ip_write(context, kind.family, &outer, source,
-			       kind.family == FAMILY_V4 ? &flow->address : addresses->target)))
-		return FAST_REWRITE_FAILED;
+	if (kind.family == FAMILY_V4)
+		ipv4_write(frame + ETH_HLEN, &outer, source[0], flow->address);
+	else
+		ipv6_write(context, frame + ETH_HLEN, &outer, source, addresses->target);
 	if (unlikely(!flow_is_unchanged(flow, found->word,
 					outer_dependency(frame, kind.family) + route->hop->interface)))
 		return FAST_FLOW_GONE;

@@ -63,6 +63,15 @@ static __always_inline bool fits_with_tunnel(const struct packet *packet, const 
 	return packet->bytes + tunnel_overhead(tunnel_of(flow)) <= hop->mtu;
 }
 
+/*
+ * Whether is_for_own_server() can be true for a packet of this flow. Other nodes forward packets by MAC
+ * only if the listener has no tunnel, so with a tunnel the source MAC need not be looked up.
+ */
+static __always_inline bool may_be_for_own_server(const struct packet *packet, const struct flow *flow)
+{
+	return mode_keeps_addresses(flow->mode) && (!flow->tunnel.family || packet->interface == LOOPBACK_INTERFACE);
+}
+
 /* Fills in scratch->packet and the lookup key in scratch->entry. Returns false if the SYN needs the slow path. */
 static __always_inline bool read_syn(hook_context *context, struct scratch *scratch, enum family family,
 				     const struct settings *settings)
@@ -109,7 +118,7 @@ __noinline int open_by_syn(hook_context *context, __u32 family)
 	if (settings->port_sets)
 		prefetch_for_insert(entry, service);
 	if (is_multicast(context, packet) ||
-	    (service->flags & SERVICE_DSR && is_for_own_server_inline(context, packet)) ||
+
 	    select_target(packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;
 	target = target_at(index);
@@ -120,7 +129,8 @@ __noinline int open_by_syn(hook_context *context, __u32 family)
 	entry_assign(entry, index, target);
 	entry_begin(context, packet, entry, service, settings);
 	if (!mode_choose_fast(context, packet, entry, service, target) ||
-	    !fits_with_tunnel(packet, &entry->flow, &counters->hop))
+	    !fits_with_tunnel(packet, &entry->flow, &counters->hop) ||
+	    (may_be_for_own_server(packet, &entry->flow) && is_for_own_server_inline(context, packet)))
 		return SLOW_PATH;
 	inserted = insert_first(entry, settings);
 	if (inserted == FIRST_REFUSED)

@@ -32,17 +32,14 @@ static __always_inline __u8 traffic_class_of(const void *ip, __u8 family)
 	return family == FAMILY_V4 ? ((const struct iphdr *)ip)->tos : bpf_ntohs(*(const __be16 *)ip) >> 4;
 }
 
-static __always_inline bool ipv4_write(hook_context *context, const struct ip_fields *fields, __be32 from, __be32 to)
+static __always_inline void ipv4_write(__be32 *words, const struct ip_fields *fields, __be32 from, __be32 to)
 {
-	__be32 *words = packet_at(context, ETH_HLEN, sizeof(struct iphdr));
 	__be32 first = bpf_htonl(0x45 << 24 | fields->traffic_class << 16 |
 				 (__u16)(fields->payload_length + sizeof(struct iphdr)));
 	__be32 second = fields->may_fragment ? fields->identification | (__u32)fields->fragment << 16 :
 					       (__u32)IPV4_DONT_FRAGMENT << 16;
 	__be32 third = fields->ttl | fields->protocol << 8;
 
-	if (!words)
-		return false;
 	((__be16 *)words)[-1] = bpf_htons(ETH_P_IP);
 	/*
 	 * Write whole words, and compute the checksum from registers. The CPU would stall if it wrote single fields and
@@ -53,18 +50,16 @@ static __always_inline bool ipv4_write(hook_context *context, const struct ip_fi
 	words[2] = third | ~checksum_fold((__u64)first + second + third + from + to) << 16;
 	words[3] = from;
 	words[4] = to;
-	return true;
+	/* If the compiler merged these stores with those of ipv6_write(), Linux 7.3 would verify the program twice. */
+	barrier();
 }
 
-static __always_inline bool ipv6_write(hook_context *context, const struct ip_fields *fields, const __be32 *from,
-				       const __be32 *to)
+static __always_inline void ipv6_write(hook_context *context, struct ipv6hdr *ip, const struct ip_fields *fields,
+				       const __be32 *from, const __be32 *to)
 {
-	struct ipv6hdr *ip = packet_at(context, ETH_HLEN, sizeof(*ip));
 	__be32 *words = (__be32 *)ip;
 	__u64 sum = 0;
 
-	if (!ip)
-		return false;
 	((__be16 *)words)[-1] = bpf_htons(ETH_P_IPV6);
 	words[0] = bpf_htonl(6 << 28 | fields->traffic_class << 20 | (fields->label & FLOW_LABEL));
 	words[1] = bpf_htonl((__u32)fields->payload_length << 16 | fields->protocol << 8 | fields->ttl);
@@ -74,7 +69,6 @@ static __always_inline bool ipv6_write(hook_context *context, const struct ip_fi
 	for (__u32 i = 0; i < sizeof(*ip) / 4; i++)
 		sum += words[i];
 	hook_update_checksum(context, checksum_fold(sum));
-	return true;
 }
 
 /*
@@ -86,8 +80,18 @@ static __always_inline bool ipv6_write(hook_context *context, const struct ip_fi
 static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
 				     const __be32 *from, const __be32 *to)
 {
-	return family == FAMILY_V4 ? ipv4_write(context, fields, from[0], to[0]) :
-				     ipv6_write(context, fields, from, to);
+	void *header;
+
+	if (family == FAMILY_V4) { /* each branch needs its own bounds check to satisfy the verifier */
+		header = packet_at(context, ETH_HLEN, sizeof(struct iphdr));
+		if (header)
+			ipv4_write(header, fields, from[0], to[0]);
+	} else {
+		header = packet_at(context, ETH_HLEN, sizeof(struct ipv6hdr));
+		if (header)
+			ipv6_write(context, header, fields, from, to);
+	}
+	return header;
 }
 
 #endif
