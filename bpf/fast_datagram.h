@@ -25,8 +25,8 @@
 #define RENEWALS_A_SECOND 4
 
 /*
- * Packs the fields that read_datagram_record() compares into one word. Saving each field in its own variable would exceed the
- * BPF stack limit.
+ * Packs the fields that read_datagram_record() compares into one word. Saving each field in its own variable would
+ * exceed the BPF stack limit.
  */
 static __always_inline __u64 record_summary(const struct flow *flow)
 {

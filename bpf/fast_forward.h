@@ -17,8 +17,8 @@ enum fast_result {
 	FAST_FLOW = -3, /* the :per-datagram code has declined the packet, so look for an ordinary flow */
 	FAST_REWRITE_FAILED = -4, /* the kernel has refused to resize the packet, so drop it */
 	/*
-	 * Another CPU has freed the flow's record during the rewrite, so the packet may be wrong and must be dropped. The
-	 * new values are copied straight from the record to the packet, because BPF has too few registers to hold them.
+	 * Another CPU has freed the flow's record during the rewrite, so drop the packet. The check cannot come before
+	 * the rewrite, because BPF has too few registers to hold a copy of the new values.
 	 */
 	FAST_FLOW_GONE = -5,
 };
@@ -42,7 +42,7 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 	return target_hop_is_fresh(counters, settings, now);
 }
 
-/* Whether a packet that extends beyond its first buffer is complete, and the outgoing interface accepts it. */
+/* Whether a multi-buffer packet is as long as its IP header says, and the outgoing interface can send it. */
 __noinline bool can_send_multi_buffer(hook_context *context, __u32 bytes, __u32 interface)
 {
 	return ETH_HLEN + bytes <= hook_length(context) && interface_has(interface, LINK_SCATTERED);
@@ -73,9 +73,9 @@ struct fast_route {
  * Fills in *route, and restarts the flow's idle timeout. Returns false if the packet needs the slow path. For a reply,
  * the next hop is stored in *to_client.
  */
-static __always_inline bool route_found(struct fast_route *route, union hop_words *to_client, hook_context *context,
-					struct packet *packet, const void *frame, const struct found_flow *found,
-					enum direction direction, bool changes_family, const struct settings *settings)
+static __always_inline bool route_packet(struct fast_route *route, union hop_words *to_client, hook_context *context,
+					 struct packet *packet, const void *frame, const struct found_flow *found,
+					 enum direction direction, bool changes_family, const struct settings *settings)
 {
 	__u32 now;
 
@@ -92,9 +92,9 @@ static __always_inline bool route_found(struct fast_route *route, union hop_word
 }
 
 /* Counts a packet for its target and proxy. An established flow's own counters are updated too. */
-static __always_inline void count_found(struct packet *packet, const void *frame, const struct found_flow *found,
-					struct target_counters *counters, enum direction direction,
-					const struct settings *settings)
+static __always_inline void count_forwarded(struct packet *packet, const void *frame, const struct found_flow *found,
+					    struct target_counters *counters, enum direction direction,
+					    const struct settings *settings)
 {
 	reread(packet, frame);
 	count_traffic(counters, flow_proxy(found->flow), found->flow->target, direction, packet->bytes);
@@ -104,16 +104,13 @@ static __always_inline void count_found(struct packet *packet, const void *frame
 	}
 }
 
-/* Sends a packet and returns the verdict, unless the packet's rewrite has failed (is_rewritten is false). */
+/* Sends a packet and returns the verdict. Returns FAST_REWRITE_FAILED instead if is_rewritten is false. */
 static __always_inline int send_rewritten(bool is_rewritten, hook_context *context, const struct hop *hop)
 {
 	return likely(is_rewritten) ? xdp_send(context->ingress_ifindex, hop) : FAST_REWRITE_FAILED;
 }
 
-/*
- * Replaces an address in a frame. Returns the new words minus the old words, which is the checksum delta before it is
- * folded. "family" must be a constant.
- */
+/* Replaces an address in a frame, and returns the unfolded checksum delta. "family" must be a constant. */
 static __always_inline __s64 address_replace(__be32 *address, const __be32 *replacement, enum family family)
 {
 	__s64 difference = 0;
@@ -194,12 +191,12 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 		return SLOW_PATH;
 	ttl_decrement(context, frame + ETH_HLEN, packet->family);
 	macs_write(frame, route->hop);
-	count_found(packet, frame, found, route->counters, DIRECTION_FORWARD, settings);
+	count_forwarded(packet, frame, found, route->counters, DIRECTION_FORWARD, settings);
 	return xdp_send(context->ingress_ifindex, route->hop);
 }
 
-/* Like rewrite_dependency(), but for a tunnel's outer addresses after they have been written to the frame. */
-static __always_inline __u32 outer_dependency(const void *frame, enum family family)
+/* Returns the digest for flow_is_unchanged(), computed from the outer addresses of an encapsulated frame. */
+static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {
 	const struct iphdr *ip4 = frame + ETH_HLEN;
 	const struct ipv6hdr *ip6 = frame + ETH_HLEN;
@@ -226,7 +223,7 @@ static __always_inline int forward_ip_in_ip(hook_context *context, struct packet
 	source = tunnel_source(flow->tunnel.source, flow->target, kind.family);
 	if (unlikely(!source))
 		return SLOW_PATH;
-	count_found(packet, frame, found, route->counters, DIRECTION_FORWARD, settings);
+	count_forwarded(packet, frame, found, route->counters, DIRECTION_FORWARD, settings);
 	ttl_decrement(context, frame + ETH_HLEN, packet->family);
 	if (unlikely(!hook_make_room(context, kind)))
 		return FAST_REWRITE_FAILED;
@@ -241,7 +238,7 @@ static __always_inline int forward_ip_in_ip(hook_context *context, struct packet
 	else
 		ipv6_write(context, frame + ETH_HLEN, &outer, source, addresses->target);
 	if (unlikely(!flow_is_unchanged(flow, found->word,
-					outer_dependency(frame, kind.family) + route->hop->interface)))
+					outer_address_digest(frame, kind.family) + route->hop->interface)))
 		return FAST_FLOW_GONE;
 	return xdp_send(context->ingress_ifindex, route->hop);
 }
@@ -260,10 +257,10 @@ static __always_inline int forward_to_other_family(hook_context *context, struct
 	if (packet->family == FAMILY_V4 && direction == DIRECTION_FORWARD &&
 	    unlikely(!(settings->cross_family_listeners & cross_family_bit(packet))))
 		((struct settings *)settings)->cross_family_listeners |= cross_family_bit(packet);
-	if (!route_found(&route, &to_client, context, packet, frame, found, direction, true, settings) ||
+	if (!route_packet(&route, &to_client, context, packet, frame, found, direction, true, settings) ||
 	    !mode_translate_fast(frame + packet->transport, found->flow, direction, &mode_delta))
 		return SLOW_PATH;
-	count_found(packet, frame, found, route.counters, direction, settings);
+	count_forwarded(packet, frame, found, route.counters, direction, settings);
 	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction,
 		     MODE_FULL_NAT | MODE_CROSS_FAMILY);
 	if (unlikely(!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite) + mode_delta)))
@@ -273,8 +270,9 @@ static __always_inline int forward_to_other_family(hook_context *context, struct
 			      route.hop);
 }
 
-static __always_inline int forward_with_new_header_of(hook_context *context, __u32 id, __u64 word,
-						      enum direction direction, enum family family)
+/* The body of forward_with_new_header(). "family" must be a constant. */
+static __always_inline int forward_with_new_header_inline(hook_context *context, __u32 id, __u64 word,
+							  enum direction direction, enum family family)
 {
 	const struct settings *settings = settings_find();
 	struct found_flow found = { .flow = flow_at(id), .word = word, .id = id };
@@ -290,14 +288,14 @@ static __always_inline int forward_with_new_header_of(hook_context *context, __u
 		return forward_to_other_family(context, &packet, frame, &found, DIRECTION_REPLY, settings);
 	if (!mode_keeps_addresses(found.flow->mode))
 		return forward_to_other_family(context, &packet, frame, &found, DIRECTION_FORWARD, settings);
-	if (!route_found(&route, NULL, context, &packet, frame, &found, DIRECTION_FORWARD, false, settings))
+	if (!route_packet(&route, NULL, context, &packet, frame, &found, DIRECTION_FORWARD, false, settings))
 		return SLOW_PATH;
 	mode_rewrite(&rewrite, found.flow, (const void *)(found.flow + 1), family, DIRECTION_FORWARD, MODE_DSR);
 	reread(&packet, frame);
 	if (!flow_is_unchanged(found.flow, word, rewrite_dependency(&rewrite)) ||
 	    packet.bytes + tunnel_overhead(rewrite.tunnel) > route.hop->mtu)
 		return SLOW_PATH;
-	count_found(&packet, frame, &found, route.counters, DIRECTION_FORWARD, settings);
+	count_forwarded(&packet, frame, &found, route.counters, DIRECTION_FORWARD, settings);
 	reread(&packet, frame);
 	return send_rewritten(mode_forward_fast(context, &packet, &rewrite, route.hop), context, route.hop);
 }
@@ -309,11 +307,11 @@ static __always_inline int forward_with_new_header_of(hook_context *context, __u
 __noinline int forward_with_new_header(hook_context *context, __u32 id, __u64 word, enum direction direction,
 				       __u32 family)
 {
-	return family == FAMILY_V4 ? forward_with_new_header_of(context, id, word, direction, FAMILY_V4) :
-				     forward_with_new_header_of(context, id, word, direction, FAMILY_V6);
+	return family == FAMILY_V4 ? forward_with_new_header_inline(context, id, word, direction, FAMILY_V4) :
+				     forward_with_new_header_inline(context, id, word, direction, FAMILY_V6);
 }
 
-/* Forwards a packet in its flow's mode. Returns a verdict or SLOW_PATH. */
+/* Forwards a packet in its flow's mode. Returns a verdict or an enum fast_result. */
 static __always_inline int forward_found(hook_context *context, struct packet *packet, void *frame,
 					 const struct found_flow *found, enum direction direction,
 					 const struct settings *settings)
@@ -326,7 +324,7 @@ static __always_inline int forward_found(hook_context *context, struct packet *p
 
 	if (unlikely(flow->mode & MODE_CROSS_FAMILY))
 		return forward_with_new_header(context, found->id, found->word, direction, packet->family);
-	if (!route_found(&route, &to_client, context, packet, frame, found, direction, false, settings))
+	if (!route_packet(&route, &to_client, context, packet, frame, found, direction, false, settings))
 		return SLOW_PATH;
 	if (direction == DIRECTION_FORWARD && mode_keeps_addresses(flow->mode)) {
 		if (flow->tunnel.family == packet->family && !flow->tunnel.port)
@@ -341,7 +339,7 @@ static __always_inline int forward_found(hook_context *context, struct packet *p
 	delta = translate_in_place(packet, frame, flow, direction, mode_delta);
 	if (unlikely(!flow_is_unchanged(flow, found->word, delta + route.hop->interface)))
 		return FAST_FLOW_GONE;
-	count_found(packet, frame, found, route.counters, direction, settings);
+	count_forwarded(packet, frame, found, route.counters, direction, settings);
 	return xdp_send(context->ingress_ifindex, route.hop);
 }
 

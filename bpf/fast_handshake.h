@@ -22,7 +22,10 @@ struct unlocked_read {
 	__u32 inserts;
 };
 
-/* Returns false if the record has changed since the lookup, or if the fast path cannot handle the flow's handshake. */
+/*
+ * Starts a lock-free read. Returns false if the record has changed since the lookup, or if the flow's handshake needs
+ * the slow path.
+ */
 static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u64 word,
 				       const struct settings *settings)
 {
@@ -58,12 +61,12 @@ static __always_inline bool is_sole_record(const struct unlocked_read *read, __u
 }
 
 /*
- * Fills in *packet, and returns the frame. Returns NULL if the packet needs the slow path, or does not belong to the flow. After the caller
- * found the record, another CPU may have reused the record for a new connection from the same client port.
+ * Fills in *packet, and returns the frame. Returns NULL if the packet needs the slow path or no longer matches the
+ * record. Since the lookup, another CPU may have reused the record for a new connection from the same client port.
  */
-static __always_inline const void *read_packet_of(const struct unlocked_read *read, hook_context *context,
-						  struct packet *packet, enum family family, enum direction direction,
-						  const struct settings *settings)
+static __always_inline const void *read_matching_packet(const struct unlocked_read *read, hook_context *context,
+							struct packet *packet, enum family family,
+							enum direction direction, const struct settings *settings)
 {
 	const void *frame = read_opening_packet(context, packet, family, direction, settings);
 	struct found_flow found;
@@ -103,7 +106,7 @@ static __always_inline bool find_hop_to_client(struct hop *hop, hook_context *co
 	return !must_defer_to_tc(packet, hop);
 }
 
-/* Returns false, and changes nothing, if the SYN-ACK needs the slow path. */
+/* Records the target's SYN-ACK in the flow. Returns false, and changes nothing, if it needs the slow path. */
 __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
@@ -131,8 +134,8 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	 */
 	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
 		return false;
-	if (family == FAMILY_V4 ? !read_packet_of(&read, context, &packet, FAMILY_V4, DIRECTION_REPLY, settings) :
-				  !read_packet_of(&read, context, &packet, FAMILY_V6, DIRECTION_REPLY, settings))
+	if (family == FAMILY_V4 ? !read_matching_packet(&read, context, &packet, FAMILY_V4, DIRECTION_REPLY, settings) :
+				  !read_matching_packet(&read, context, &packet, FAMILY_V6, DIRECTION_REPLY, settings))
 		return false;
 	tcp = tcp_header(context, &packet);
 	if (!tcp || !find_hop_to_client(&hop.hop, context, &packet, read.flow, settings))
@@ -168,7 +171,7 @@ static __always_inline bool has_room_for(const struct flow *flow, const struct s
  * Returns a record's first 8 bytes as they are after the handshake. The state machine expects a SYN-ACK before it marks
  * a flow as established. With direct server return, the SYN-ACK bypasses this host, so that event is applied here.
  */
-static __always_inline __u64 after_handshake(__u64 word)
+static __always_inline __u64 word_after_handshake(__u64 word)
 {
 	return flow_next(flow_next(word, ON_SYN_ACK, 0), ON_CONFIRM, 0);
 }
@@ -178,7 +181,7 @@ static __always_inline bool is_final_ack(const struct unlocked_read *read, hook_
 					 const struct hop *hop, const struct settings *settings)
 {
 	struct packet packet;
-	const void *frame = read_packet_of(read, context, &packet, family, DIRECTION_FORWARD, settings);
+	const void *frame = read_matching_packet(read, context, &packet, family, DIRECTION_FORWARD, settings);
 
 	if (!frame || !mode_completes_handshake(context, &packet, read->flow) || must_defer_to_tc(&packet, hop) ||
 	    !fits_with_tunnel(&packet, read->flow, hop))
@@ -212,7 +215,7 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 		return false;
 	}
 	copy = *read.flow;
-	word = after_handshake(word);
+	word = word_after_handshake(word);
 	flow_reset_for_confirm(read.flow, now);
 	record_set_state(read.bucket, way_of(id), word);
 	bpf_spin_unlock(&read.bucket->lock);
@@ -220,7 +223,7 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	__sync_fetch_and_add(&counters->half_open, -1);
 	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
 	account_confirmed(&copy, id, word, false, copy.handshake, settings);
-	/* There is nothing to flush yet. As in the slow path, this call creates the flow's element in the map "totals". */
+	/* Nothing needs flushing yet. The call only creates the flow's element in the map "totals". */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(id, DIRECTION_FORWARD, 0);
 	return true;

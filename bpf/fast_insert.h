@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Inserts a new flow for the XDP fast paths. This file handles only the common case, in which these conditions hold:
+ * Inserts a new flow for the XDP fast path. This file handles only the common case, in which these conditions hold:
  * - No other flow has the same client address and port.
  * - If the flow uses full NAT, the first source port that is tried is free.
  */
@@ -56,6 +56,7 @@ static __always_inline struct port_set *choose_first_port(struct flow_entry *ent
 	return set;
 }
 
+/* Inserts the first flow of a client address and port. In full NAT, also reserves the flow's source port. */
 static __always_inline enum first_insert insert_first(struct flow_entry *entry, const struct settings *settings)
 {
 	const struct flow *flow = &entry->flow;
@@ -86,8 +87,8 @@ static __always_inline enum first_insert insert_first(struct flow_entry *entry, 
 }
 
 /*
- * Hands the packet and its new flow, both in *scratch, over to the general code path, balance(). That function searches for a free NAT
- * source port and then inserts the flow.
+ * Hands the packet and its new flow, both in *scratch, to the slow path, which searches for a free NAT source port and
+ * then inserts the flow.
  */
 static __always_inline int continue_with_port_search(struct scratch *scratch, const struct service *service)
 {

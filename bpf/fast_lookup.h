@@ -56,9 +56,9 @@ static __always_inline struct short_key short_key_of(struct packet *packet, cons
 						(struct short_key){ .client = destination, .end = source | kind };
 }
 
-/* A short key holds each IPv6 address XOR-folded to 32 bits. After a match, this function compares the full addresses. */
-static __always_inline bool has_full_addresses(const struct flow *flow, const struct packet *packet, const void *frame,
-					       enum direction direction)
+/* Compares the full IPv6 addresses after a short key has matched. A short key holds only 32 bits per address. */
+static __always_inline bool match_full_addresses(const struct flow *flow, const struct packet *packet,
+						 const void *frame, enum direction direction)
 {
 	const struct flow_addresses *addresses = (const void *)(flow + 1);
 	const struct ipv6hdr *ip = frame + ETH_HLEN;
@@ -77,7 +77,7 @@ static __always_inline bool match_packet(struct found_flow *found, struct flow *
 	const struct short_key key = short_key_of(packet, frame, direction);
 
 	return match_short_key(found, flow, &key, direction) &&
-	       has_full_addresses(found->flow, packet, frame, direction);
+	       match_full_addresses(found->flow, packet, frame, direction);
 }
 
 /* Like match_packet(), but for the record with this id. Returns false for NO_FLOW. */
@@ -113,7 +113,7 @@ static __always_inline bool find_by_client(struct found_flow *found, struct pack
 	} else {
 		key = short_key_of(packet, frame, direction);
 		if (likely(flow_find_quickly(found, bucket, &hashed.home, &key, direction, packet->family)))
-			return likely(has_full_addresses(found->flow, packet, frame, direction));
+			return likely(match_full_addresses(found->flow, packet, frame, direction));
 	}
 	return find_by_id(found,
 			  flow_find_by_tag(found->id >> WAY_BITS, hashed.home.tag, key.client, key.end, direction),

@@ -7,8 +7,8 @@
  * 2. For the SYN-ACK and the ACK of a handshake, fast_handshake.h updates the flow's state.
  * 3. fast_forward.h rewrites and sends the packet.
  *
- * Each step can leave the packet to the slow path. If an earlier step has already changed the flow, the slow path treats
- * the packet as a retransmission.
+ * Each step can leave the packet to the slow path. If an earlier step has already changed the flow, the slow path
+ * treats the packet as a retransmission. For :per-datagram listeners, see fast_datagram.h.
  *
  * Steps 1 and 3 are inlined for each address family and direction, which keeps the variables in registers. It also
  * avoids function calls, which cost about 15 ns each on CPUs that need return thunks against Spectre.
@@ -38,8 +38,8 @@ static __always_inline bool has_partial_checksum(const struct packet *packet, co
 }
 
 /*
- * Whether XDP may handle this frame. No packet may change a flow or be sent before this check. The flow lookup comes
- * earlier, however, so that the CPU can run the check while it waits for the flow's record.
+ * Whether XDP may handle this frame. Call this before changing a flow or sending the packet, but after the flow lookup,
+ * so that the check runs while the CPU waits for the flow's record.
  */
 static __always_inline bool is_for_xdp(hook_context *context, struct packet *packet, const void *frame,
 				       bool may_be_partial, const struct settings *settings)
@@ -90,12 +90,12 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 			if (!is_in(IN_HANDSHAKE, state_of(found.word)) ||
 			    !accept_final_ack(context, found.id, found.word, packet->family))
 				return SLOW_PATH;
-			found.word = after_handshake(found.word);
+			found.word = word_after_handshake(found.word);
 		}
 	} else {
 		if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 			return XDP_PASS;
-		result = is_syn(packet) ? open_by_syn(context, packet->family) : SLOW_PATH;
+		result = is_syn(packet) ? open_flow_for_syn(context, packet->family) : SLOW_PATH;
 		if (result < 0)
 			return result;
 		if (!find_by_id(&found, result, packet, frame, DIRECTION_FORWARD) ||

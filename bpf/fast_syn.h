@@ -20,8 +20,8 @@ static __always_inline bool needs_slow_opening(__u32 interface, const struct set
 }
 
 /*
- * Reads the headers of a packet that opens a flow or continues its handshake, and returns the frame. Returns NULL if the
- * packet needs the slow path. "family" must be a constant.
+ * Reads the headers of a packet that opens a flow or continues its handshake, and returns the frame. Returns NULL if
+ * the packet needs the slow path. "family" must be a constant.
  */
 static __always_inline const void *read_opening_packet(hook_context *context, struct packet *packet, enum family family,
 						       enum direction direction, const struct settings *settings)
@@ -64,8 +64,8 @@ static __always_inline bool fits_with_tunnel(const struct packet *packet, const 
 }
 
 /*
- * Whether is_for_own_server() can be true for a packet of this flow. Other nodes forward packets by MAC
- * only if the listener has no tunnel, so with a tunnel the source MAC need not be looked up.
+ * Whether the packet needs the is_for_own_server() check. With a tunnel, only packets from this host need it, because
+ * other nodes forward by MAC address only if the listener has no tunnel.
  */
 static __always_inline bool may_be_for_own_server(const struct packet *packet, const struct flow *flow)
 {
@@ -86,8 +86,8 @@ static __always_inline bool read_syn(hook_context *context, struct scratch *scra
 	return true;
 }
 
-/* Returns the id of the new flow, or an enum fast_result. If the result is SLOW_PATH, nothing has been changed. */
-__noinline int open_by_syn(hook_context *context, __u32 family)
+/* Creates a SYN's flow. Returns the flow's id or an enum fast_result. SLOW_PATH means that nothing has changed. */
+__noinline int open_flow_for_syn(hook_context *context, __u32 family)
 {
 	const struct settings *settings = settings_find();
 	struct scratch *scratch = scratch_find();
@@ -117,9 +117,7 @@ __noinline int open_by_syn(hook_context *context, __u32 family)
 		return SLOW_PATH;
 	if (settings->port_sets)
 		prefetch_for_insert(entry, service);
-	if (is_multicast(context, packet) ||
-
-	    select_target(packet, service, settings, &scratch->choice, &index))
+	if (is_multicast(context, packet) || select_target(packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;
 	target = target_at(index);
 	counters = reachable_target(packet, index, settings);

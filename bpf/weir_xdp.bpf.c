@@ -12,7 +12,7 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
 }
 
-/* Continues with a packet for which the fast path has returned "result". */
+/* Handles a packet that the fast path has not sent: drops it or runs the pipeline, depending on "result". */
 static __always_inline int slow_path(struct xdp_md *context, enum fast_result result)
 {
 	struct scratch *scratch = scratch_find();
@@ -29,7 +29,7 @@ static __always_inline int slow_path(struct xdp_md *context, enum fast_result re
 	return balance_from(context, scratch, step, false);
 }
 
-/* Returns a verdict or an enum fast_result. */
+/* Runs the fast path for the frame's address family. Returns a verdict or an enum fast_result. */
 static __always_inline int try_fast_path(struct xdp_md *context, bool may_be_partial, const struct settings *settings)
 {
 	void *frame = frame_of(context, FAMILY_V4);
@@ -61,8 +61,8 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 		return XDP_PASS;
 	if (unlikely(verdict < 0))
 		verdict = slow_path(context, verdict);
-	if (unlikely(settings->trace_until) &&
-	    verdict != XDP_PASS) /* after XDP_PASS, the TC program traces the packet */
+	/* After XDP_PASS, the TC program traces the packet. */
+	if (unlikely(settings->trace_until) && verdict != XDP_PASS)
 		trace_end(context, scratch_find(), verdict == XDP_DROP ? TRACE_DROPPED : TRACE_SENT);
 	return verdict;
 }

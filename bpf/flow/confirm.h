@@ -208,7 +208,10 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 	flow->recent_totals = 0;
 }
 
-/* Counts and reports a flow that has just been confirmed. "flow" is a copy of its record, with the first 8 bytes in "word". */
+/*
+ * Counts and reports a flow that has just been confirmed. "flow" is a copy of its record, possibly with the old state.
+ * "word" holds the new state and flags.
+ */
 static __always_inline void account_confirmed(const struct flow *flow, __u32 id, __u64 word, bool was_shadow,
 					      __u32 handshake_us, const struct settings *settings)
 {

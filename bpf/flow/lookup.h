@@ -54,17 +54,17 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	 */
 	__u64 difference = (word ^ flow_word(&entry->flow)) << 16;
 
-	difference = or_now(difference, ~(states >> (state_of(word) & 31)) & 1);
-	difference = or_now(difference, (word_at(flow, end) ^ word_at(&entry->flow, end)) << 16);
-	difference = or_now(difference, (word_at(flow, vip) ^ word_at(&entry->flow, vip)) >> 48);
-	difference = or_now(difference, source_difference(flow, &entry->flow) * reply);
+	difference = or_with_barrier(difference, ~(states >> (state_of(word) & 31)) & 1);
+	difference = or_with_barrier(difference, (word_at(flow, end) ^ word_at(&entry->flow, end)) << 16);
+	difference = or_with_barrier(difference, (word_at(flow, vip) ^ word_at(&entry->flow, vip)) >> 48);
+	difference = or_with_barrier(difference, source_difference(flow, &entry->flow) * reply);
 	if (entry->flow.family == FAMILY_V6) {
 		addresses = load_after(word, addresses_in(bucket, way));
 		for (int i = 0; i < 16; i += 8) {
-			difference = or_now(difference,
-					    word_at(addresses, whole + i) ^ word_at(&entry->addresses, whole + i));
-			difference = or_now(difference,
-					    word_at(addresses, client + i) ^ word_at(&entry->addresses, client + i));
+			difference = or_with_barrier(difference, word_at(addresses, whole + i) ^
+									 word_at(&entry->addresses, whole + i));
+			difference = or_with_barrier(difference, word_at(addresses, client + i) ^
+									 word_at(&entry->addresses, client + i));
 		}
 	}
 	barrier_var(difference);
@@ -150,7 +150,7 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 /* The fast path's lookup key: two 64-bit words that are compared with the start of a record. */
 struct short_key {
 	__u64 client; /* the client's address and port */
-	__u64 end; /* the VIP's address and port, the protocol and the family. For a reply, the target replaces the VIP */
+	__u64 end; /* the address and port of the VIP (of the target for a reply), the protocol and the family */
 };
 
 /* A record that the fast path has found. The record may be in any state. */
@@ -161,9 +161,9 @@ struct found_flow {
 };
 
 /*
- * Whether this record matches the key. Describes the record in *found. The CPU must read the record's
- * state before its other fields. To enforce that order, load_after() makes found->flow depend on the value of the
- * record's first 8 bytes, which hold the state.
+ * Whether this record matches the key. Describes the record in *found. The CPU must read the record's state before its
+ * other fields. To enforce that order, load_after() makes found->flow depend on the value of the record's first 8
+ * bytes, which hold the state.
  */
 static __always_inline bool match_short_key(struct found_flow *found, struct flow *flow, const struct short_key *key,
 					    enum direction direction)
@@ -216,8 +216,8 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 }
 
 /*
- * Looks for a flow that flow_find_quickly() has missed, and returns its id or NO_FLOW. "client" and "end" are the fields
- * of a struct short_key.
+ * Looks for a flow that flow_find_quickly() has missed, and returns its id or NO_FLOW. "client" and "end" are the
+ * fields of a struct short_key, and "index" is the number of the home bucket.
  *
  * For speed, only the first two positions with a matching tag are tried. So this lookup can miss a flow, or find an old
  * record of the same client. If it finds no record in the right state, the caller must use the general lookup.

@@ -166,7 +166,8 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 		return first.slot.flow;
 #pragma unroll
 	for (int i = 0; i < PORT_SLOTS; i++)
-		id = or_now(id, READ_ONCE(set->slots[i].flow) & same_port_mask(&set->slots[i], key->source_port));
+		id = or_with_barrier(id,
+				     READ_ONCE(set->slots[i].flow) & same_port_mask(&set->slots[i], key->source_port));
 	return id;
 }
 

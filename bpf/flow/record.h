@@ -207,13 +207,13 @@ static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 }
 
 /*
- * An evicted flow is counted after the bucket's lock is released. Until then, it is described by its target's index
- * combined with these flags. One number needs less stack than a struct.
+ * A victim is an evicted flow, which is counted after the bucket's lock is released. It is encoded as its target's
+ * index ORed with these flags, because an integer needs less stack than a struct.
  */
 #define VICTIM_EXISTS 0x10000
 #define VICTIM_TIMED_OUT 0x20000
 
-/* Frees the record that uses the position "way". Returns a description of its flow, or 0 if the position was free. */
+/* Frees the record that uses the position "way". Returns the encoded victim, or 0 if the position was free. */
 static __always_inline __u32 evict(struct flow_bucket *bucket, __u64 way, const struct settings *settings, __u32 now)
 {
 	__u64 first = pair_of(way);
@@ -223,8 +223,8 @@ static __always_inline __u32 evict(struct flow_bucket *bucket, __u64 way, const 
 		first = way;
 	if (!bucket->tag[first])
 		return 0;
-	victim = or_now(bucket->flows[first].target | VICTIM_EXISTS,
-			has_timed_out(&bucket->flows[first], settings, now) ? VICTIM_TIMED_OUT : 0);
+	victim = or_with_barrier(bucket->flows[first].target | VICTIM_EXISTS,
+				 has_timed_out(&bucket->flows[first], settings, now) ? VICTIM_TIMED_OUT : 0);
 	bucket_free(bucket, first);
 	return victim;
 }

@@ -60,7 +60,7 @@
 enum flow_event {
 	ON_FLAGS, /* sets flags on the flow, but keeps its state */
 	ON_REOPENING_ENDED, /* the client's attempt to reconnect from the same port is over; clears FLOW_REOPENING */
-	ON_FIRST_PACKET, /* after a takeover from a peer, this node sees its first packet of the flow; clears FLOW_PROMOTED */
+	ON_FIRST_PACKET, /* the flow's first packet after a takeover from a peer; clears FLOW_PROMOTED */
 	ON_SYN_ACK,
 	ON_UDP_REPLY,
 	ON_EARLY_FIN,

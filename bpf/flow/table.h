@@ -10,7 +10,7 @@
  *
  * Concurrency:
  * - Records are inserted and freed under their bucket's lock. Half-open and replicated flows are also read and changed
- *   under that lock, except that the XDP fast path reads a flow in its handshake like a confirmed flow.
+ *   under that lock. The exception is the XDP fast path, which reads half-open flows without the lock.
  * - Packets of confirmed flows take no lock. Addresses and ports do not change while a flow is confirmed, but the
  *   record may be freed and reused. So a reader loads the record's first 8 bytes both before and after the other
  *   fields; see flow_is_unchanged().
@@ -191,7 +191,7 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 	for (int i = 0; i < 8; i++) {
 		__u64 differences = four[i] ^ tag * each;
 
-		ways = or_now(ways >> 1, (differences - each) & ~differences & each << 15);
+		ways = or_with_barrier(ways >> 1, (differences - each) & ~differences & each << 15);
 	}
 	/* The loop has compared 8 * 4 values, but a bucket has only 30 tags. The mask removes the two extra results. */
 	return ways >> 8 & 0x007f007f00ff00ffULL;

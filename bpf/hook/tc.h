@@ -199,7 +199,7 @@ static __always_inline bool may_be_direct(const struct scratch *scratch)
 
 	return (scratch->reason == REASON_NOT_SERVICE || scratch->reason == REASON_NO_FLOW) && !packet->egress &&
 	       packet->key.protocol == IPPROTO_TCP && !(packet->flags & PACKET_LATER_FRAGMENT) &&
-	       port_has(packet->key.destination_port, IPPROTO_TCP, PORT_TARGET_TCP);
+	       port_filter_has(packet->key.destination_port, IPPROTO_TCP, PORT_TARGET_TCP);
 }
 
 /*

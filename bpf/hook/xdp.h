@@ -132,8 +132,8 @@ static __always_inline int xdp_send(__u32 incoming_interface, const struct hop *
 {
 	if (hop->interface == incoming_interface)
 		return XDP_TX;
-	bpf_redirect(hop->interface,
-		     0); /* cannot fail without flags; a constant result saves branches in the callers */
+	/* With flags 0, the call cannot fail. Returning a constant saves branches in the callers. */
+	bpf_redirect(hop->interface, 0);
 	return XDP_REDIRECT;
 }
 

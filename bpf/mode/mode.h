@@ -19,6 +19,7 @@
  *    flag of struct service; see "Add a proxy key" in docs/architecture.md.
  * 4. Carry the mode in struct event and struct flow_order, so that peers and the next version get it with the flow.
  * 5. Check mode_has_plain_handshake(), which decides whether fast_handshake.h handles the mode's handshakes.
+ * 6. Handle the mode in forward_found() in fast_forward.h, which rewrites most packets without mode_rewrite().
  */
 #ifndef WEIR_MODE_MODE_H
 #define WEIR_MODE_MODE_H

@@ -27,7 +27,7 @@ static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family
 	entry_locate(entry, settings);
 }
 
-/* Builds the lookup key for any packet. The fast paths use mode_plain_key() instead. */
+/* Builds the lookup key for any packet. The fast path uses mode_plain_key() instead. */
 __noinline int entry_from_key(struct flow_entry *entry, __u32 family, struct flow_key *key, enum direction direction)
 {
 	const struct settings *settings = settings_find();

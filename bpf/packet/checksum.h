@@ -30,8 +30,8 @@ static __always_inline __u16 checksum_fold(__u64 sum)
 }
 
 /*
- * Like checksum_fold(), but for a sum between -2^39 and 2^39. Adding a multiple of 0xffff makes the sum positive without
- * changing its one's complement value. The result is never 0.
+ * Like checksum_fold(), but for a sum between -2^39 and 2^39. Adding a multiple of 0xffff makes the sum positive
+ * without changing its one's complement value. The result is never 0.
  */
 static __always_inline __u16 checksum_fold_signed(__s64 sum)
 {

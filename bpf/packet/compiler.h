@@ -66,7 +66,7 @@ static __always_inline __u32 elapsed(__u32 from, __u32 to)
  * Returns one | other, and makes the compiler compute the result at this point. In a series of ORs, the compiler would
  * otherwise load all operands first, and save them on the stack.
  */
-static __always_inline __u64 or_now(__u64 one, __u64 other)
+static __always_inline __u64 or_with_barrier(__u64 one, __u64 other)
 {
 	one |= other;
 	barrier_var(one);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Parses the headers into a struct packet. A result other than REASON_NONE says why the packet is left to the kernel. */
+/* Parses the headers into a struct packet. Any result but REASON_NONE says why the packet is left to the kernel. */
 #ifndef WEIR_PACKET_PARSE_H
 #define WEIR_PACKET_PARSE_H
 
@@ -269,8 +269,8 @@ static __always_inline bool has_plain_transport(const struct packet *packet, con
 }
 
 /*
- * Copies the header fields of a frame from frame_of(). They are meaningful only if has_plain_headers() is true. "family"
- * must be a compile-time constant.
+ * Copies the header fields of a frame from frame_of(). They are meaningful only if has_plain_headers() is true.
+ * "family" must be a compile-time constant.
  */
 static __always_inline void read_plain_headers(struct packet *packet, const void *frame, enum family family)
 {
@@ -330,11 +330,14 @@ static __always_inline bool has_plain_headers(const void *frame, enum family fam
 static __always_inline bool is_in_first_buffer(const hook_context *context, const struct packet *packet,
 					       const void *frame)
 {
-	/* Compare lengths, not pointers. Linux 6.1 does not know that a byte-swapped length is small enough for a pointer. */
+	/* Compare lengths, because Linux 6.1's verifier refuses to add a byte-swapped length to a pointer. */
 	return ETH_HLEN + packet->bytes <= (__u64)(packet_pointer(context, data_end) - frame);
 }
 
-/* Parses a packet that has_plain_headers() accepts, and returns false for any other. This is 13 ns faster than parse_any(). */
+/*
+ * Parses a packet if has_plain_headers() accepts it, and returns false otherwise. This is 13 ns faster than
+ * parse_any(). "family" must be a compile-time constant.
+ */
 static __always_inline bool parse_plain_family(hook_context *context, struct packet *packet, enum family family)
 {
 	const void *frame = frame_of(context, family);

@@ -5,7 +5,7 @@
 
 #include "packet/packet.h"
 
-/* A mask of the listener flags that is_denied() checks. If none is set, the fast paths skip the call. */
+/* A mask of the listener flags that is_denied() checks. If none is set, the fast path skips the call. */
 #define SERVICE_MAY_DENY SERVICE_ACCESS
 
 /*

@@ -5,12 +5,12 @@
 
 #include "packet/interface.h"
 
-/* Whether a port has a flag in the port filter. "tcp_bit" is the flag for TCP; the flag for UDP is the next higher bit. */
-static __always_inline bool port_has(__be16 port, __u8 protocol, enum port_bit tcp_bit)
+/* Whether a port has a flag in the port filter. Pass the TCP flag; for UDP, the next higher bit is tested. */
+static __always_inline bool port_filter_has(__be16 port, __u8 protocol, enum port_bit tcp_bit)
 {
 	__u32 number = bpf_ntohs(port), index = number >> 4;
-	__u32 shift =
-		4 * number + (((protocol ^ IPPROTO_TCP) + 255) >> 8); /* adds (protocol != TCP) without a branch */
+	/* The second term computes (protocol != IPPROTO_TCP) without a branch. */
+	__u32 shift = 4 * number + (((protocol ^ IPPROTO_TCP) + 255) >> 8);
 	const __u64 *word = bpf_map_lookup_elem(&ports, &index);
 
 	return word && *word >> shift % 64 & tcp_bit;
@@ -18,7 +18,7 @@ static __always_inline bool port_has(__be16 port, __u8 protocol, enum port_bit t
 
 static __always_inline bool is_listener_port(__be16 port, __u8 protocol)
 {
-	return port_has(port, protocol, PORT_LISTENER_TCP);
+	return port_filter_has(port, protocol, PORT_LISTENER_TCP);
 }
 
 static __always_inline bool to_listener_port(const struct flow_key *key)
@@ -28,7 +28,7 @@ static __always_inline bool to_listener_port(const struct flow_key *key)
 
 static __always_inline bool from_target_port(const struct flow_key *key)
 {
-	return port_has(key->source_port, key->protocol, PORT_TARGET_TCP);
+	return port_filter_has(key->source_port, key->protocol, PORT_TARGET_TCP);
 }
 
 /*

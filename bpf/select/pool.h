@@ -23,7 +23,7 @@
 
 /* The search for the least loaded target stops after this many targets, unless all of them are full. */
 #define LEAST_SAMPLE 64
-/* The number of targets that one function call compares. A call costs as much as a comparison. */
+/* The number of targets per compare_members() call. Batching helps because a call costs as much as a comparison. */
 #define LEAST_BATCH 8
 /* Multiplying by 2^64 / phi spreads consecutive numbers evenly (Fibonacci hashing). */
 #define GOLDEN_RATIO 0x9e3779b97f4a7c15ULL
@@ -102,8 +102,8 @@ __noinline bool compare_members(struct search *search, __u32 first, __u32 count)
 		return true;
 #pragma clang loop unroll(disable)
 	for (__u32 i = 0; i < LEAST_BATCH && i < count; i++) {
-		barrier_var(
-			count); /* keeps the compiler from merging the two limits, so the verifier sees the constant one */
+		/* The verifier must see the limit LEAST_BATCH, so keep the compiler from merging it with "count". */
+		barrier_var(count);
 		compare_member(search, first + i);
 	}
 	return search->has_room;
