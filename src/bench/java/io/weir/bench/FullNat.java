@@ -130,13 +130,13 @@ final class FullNat implements Part {
                         address -> load.run(address, Http.HTTP, effort.loadSeconds(), ""));
                 rows.accept(kept.with(Goal.atLeast("weir XDP / direct", kept.ratio(WEIR, DIRECT), 0.95))
                         .with(Goal.atLeast("weir XDP / HAProxy", kept.ratio(WEIR, HAPROXY), 1.5)));
-                addresses.remove(DIRECT);
+                // A direct connection has no header. Its rate is the limit that the client and the server set.
                 Row fresh = rates(
                         "new connection with a header for each request",
                         addresses,
                         effort,
-                        address -> load.run(address, Http.WITH_HEADER, effort.loadSeconds(), "-H 'Connection: close'"));
-                rows.accept(fresh.with(Goal.atLeast("weir XDP / HAProxy", fresh.ratio(WEIR, HAPROXY), 1.5)));
+                        address -> load.run(address, address.equals(direct.backend()) ? Http.HTTP : Http.WITH_HEADER, effort.loadSeconds(), "-H 'Connection: close'"));
+                rows.accept(fresh.with(Goal.atLeast("weir XDP / HAProxy", fresh.ratio(WEIR, HAPROXY), 1.5)).noting("direct / HAProxy " + Numbers.text(fresh.ratio(DIRECT, HAPROXY))));
             }
         } finally {
             Http.delete(files);
