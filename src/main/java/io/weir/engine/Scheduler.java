@@ -6,6 +6,7 @@ import io.weir.model.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -94,7 +95,12 @@ public final class Scheduler implements AutoCloseable {
     @Override
     public synchronized void close() {
         jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));
-        jobs.forEach(job -> job.thread().close());
+        for (Job job : jobs) {
+            // ExecutorService.close() would interrupt a running task if this thread is interrupted. An empty task runs
+            // after the running one, and join() waits for it without reacting to an interrupt.
+            CompletableFuture.runAsync(() -> {}, job.thread()).join();
+            job.thread().close();
+        }
         jobs.clear();
     }
 }

@@ -15,6 +15,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
 class SchedulerTest {
@@ -72,8 +74,9 @@ class SchedulerTest {
         runs.acquire(1000);
     }
 
-    @Test
-    void closing_the_scheduler_lets_a_running_periodic_task_finish() throws InterruptedException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void closing_the_scheduler_lets_a_running_periodic_task_finish(boolean callerIsInterrupted) throws InterruptedException {
         CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
         AtomicBoolean endedUninterrupted = new AtomicBoolean();
         scheduler.every("slow", SHORT, () -> {
@@ -83,6 +86,9 @@ class SchedulerTest {
         runs.acquire();
 
         Thread closing = Thread.ofPlatform().start(scheduler::close);
+        if (callerIsInterrupted) {
+            closing.interrupt();
+        }
         boolean returnedEarly = closing.join(Duration.ofMillis(200));
         mayEnd.complete(true);
         closing.join();
