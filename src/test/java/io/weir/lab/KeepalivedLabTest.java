@@ -116,6 +116,7 @@ class KeepalivedLabTest {
                 .containsPattern("problem for .*: the VIP " + VIP)
                 .containsPattern("problem for .*: .*net/ipv4/conf/back1/forwarding=1")
                 .containsPattern("problem for .*: the last reload failed.*max-conections")
+                .contains("the previous configuration is applied")
                 .doesNotContain("warning: IP forwarding is off");
         assertThat(get("8081/ready")).contains("not-ready", VIP);
         assertThat(get("9090/metrics"))

@@ -18,6 +18,7 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.engine.DrainStatus;
+import io.weir.model.Outage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -88,7 +89,8 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
     /** Prints problems first, then the targets, then details. Attached interfaces are listed only if verbose. */
     public void print(PrintWriter out, boolean verbose) {
         out.println("weir " + node.version() + " at " + url + ", up " + TextFormat.duration(node.uptimeMs()));
-        out.println("the configuration is " + (node.synchronised() ? "applied" : "not fully applied yet"));
+        boolean reloadFailed = node.outages().stream().map(OutageView::kind).anyMatch(Outage.Kind.RELOAD_FAILED.word()::equals);
+        out.println((reloadFailed ? "the previous configuration is " : "the configuration is ") + (node.synchronised() ? "applied" : "not fully applied yet"));
         printProblems(out);
         printPools(out);
         printAddresses(out);
