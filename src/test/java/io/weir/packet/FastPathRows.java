@@ -14,9 +14,13 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
+import io.weir.linux.bpf.TestRun;
+import io.weir.model.IpAddress.Family;
+import io.weir.packet.Counters.Count;
 import io.weir.packet.DirectReturnRows.Direct;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -37,7 +41,8 @@ final class FastPathRows {
     private FastPathRows() {}
 
     static List<Row> all() {
-        return Stream.concat(translated(), DirectWay.ALL.stream().map(FastPathRows::directReturn))
+        return Stream.of(translated(), edgeCases(), DirectWay.ALL.stream().map(FastPathRows::directReturn))
+                .flatMap(rows -> rows)
                 .toList();
     }
 
@@ -62,12 +67,7 @@ final class FastPathRows {
                     assertFast(story, () -> Translated.usual(story).connects().exchanges());
                 }),
                 row("forwards an established UDP flow", story -> {
-                    story.exchange();
-                    story.answers(story.udp(TARGET, CLIENT));
-                    assertFast(story, () -> {
-                        story.asks(story.udp(CLIENT, VIP));
-                        story.answers(story.udp(TARGET, CLIENT));
-                    });
+                    assertFastDatagrams(story, story.udp(CLIENT, VIP), story.udp(TARGET, CLIENT));
                 }),
                 row("leaves an unpadded datagram that is shorter than a TCP segment to TC", story -> {
                     story.exchange();
@@ -87,6 +87,42 @@ final class FastPathRows {
                     Crossing connection = Crossing.start(story).connects();
                     connection.exchanges();
                     assertFast(story, connection::exchanges);
+                }));
+    }
+
+    private static Stream<Row> edgeCases() {
+        return Stream.of(
+                row("adds no checksum to a datagram that has none", story -> {
+                            Packet request = UdpRows.unchecked(story.udp(CLIENT, VIP));
+                            assertFastDatagrams(story, request, UdpRows.unchecked(story.udp(TARGET, CLIENT)));
+                        })
+                        .in(Family.V4),
+                row("sends a UDP checksum of zero as 0xffff", story -> {
+                    Packet request = story.udp(CLIENT, VIP);
+                    Packet reply = story.udp(TARGET, CLIENT);
+                    assertFastDatagrams(
+                            story,
+                            UdpRows.summingToZero(request, request.toward(TARGET)),
+                            UdpRows.summingToZero(reply, reply.outOf(VIP)));
+                }),
+                row("leaves invalid frames to TC at each step of a connection", story -> {
+                    story.handshake(OTHER_CLIENT, VIP, TARGET);
+                    Packet syn = story.syn(CLIENT, VIP);
+                    assertInvalidCopiesPass(story, Side.CLIENTS, syn);
+                    story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
+                    assertInvalidCopiesPass(story, Side.SERVERS, story.synAck(TARGET, CLIENT));
+                    story.answers(story.synAck(TARGET, CLIENT));
+                    Packet ack = story.tcp(CLIENT, VIP, ACK);
+                    assertInvalidCopiesPass(story, Side.CLIENTS, ack);
+                    Step last = story.client(ack).counting(Count.HANDSHAKES);
+                    last.confirming(TARGET).sent(story.forwarded(ack));
+                    assertInvalidCopiesPass(story, Side.CLIENTS, ack);
+                    assertInvalidCopiesPass(story, Side.SERVERS, story.tcp(TARGET, CLIENT, ACK));
+                }),
+                row("leaves invalid frames for a :per-datagram listener to TC", story -> {
+                    PoolRows.pool(story, PerDatagramRows.TURNS, TARGET);
+                    story.asks(story.udp(OTHER_CLIENT, VIP));
+                    assertInvalidCopiesPass(story, Side.CLIENTS, story.udp(CLIENT, VIP));
                 }));
     }
 
@@ -112,6 +148,30 @@ final class FastPathRows {
             story.asks(story.tcp(CLIENT, VIP, ACK));
             story.answers(story.tcp(TARGET, CLIENT, ACK));
         });
+    }
+
+    private static void assertFastDatagrams(Story story, Packet request, Packet reply) {
+        story.exchange();
+        story.answers(story.udp(TARGET, CLIENT));
+        assertFast(story, () -> {
+            story.asks(request);
+            story.answers(reply);
+        });
+    }
+
+    /** Damages a valid packet in several ways. XDP must pass each copy on unchanged. */
+    private static void assertInvalidCopiesPass(Story story, Side side, Packet valid) {
+        shareNextHops(story.path().objects().map(MapShape.TARGET_COUNTERS));
+        byte[] truncated = Arrays.copyOf(valid.frame(), valid.frame().length - 1);
+        byte[] expired = valid.withHops(1).frame();
+        byte[] otherHost = valid.with(new Mac(0x0200_0000_ffffL), valid.from()).frame();
+        byte[] wrongIpVersion = valid.frame();
+        wrongIpVersion[14] ^= 0x20;
+        for (byte[] frame : List.of(truncated, expired, otherHost, wrongIpVersion)) {
+            TestRun.Result result = story.path().hand(Hook.XDP, side, frame, 0);
+            assertThat(Hook.XDP.verdict(result.action())).isEqualTo(Hook.Verdict.PASSED);
+            assertThat(result.packet()).isEqualTo(frame);
+        }
     }
 
     private static void assertFast(Story story, Runnable packets) {

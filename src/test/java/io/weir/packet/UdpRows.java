@@ -176,20 +176,21 @@ final class UdpRows {
                 }));
     }
 
-    private static Packet unchecked(Packet packet) {
+    static Packet unchecked(Packet packet) {
         Transport.Udp udp = (Transport.Udp) packet.transport();
         return packet.with(new Transport.Udp(udp.sourcePort(), udp.destinationPort(), false, udp.data()));
     }
 
     /** Chooses the packet's data so that its checksum is zero after translation. */
-    private static Packet summingToZero(Packet packet, Packet translated) {
+    static Packet summingToZero(Packet packet, Packet translated) {
         Transport.Udp udp = (Transport.Udp) packet.transport();
         byte[] bytes = translated
-                .with(((Transport.Udp) translated.transport()).withData(new byte[2]))
+                .with(((Transport.Udp) translated.transport()).withData(new byte[udp.data().length]))
                 .transportBytes();
-        // "bytes" is the translated packet with a payload of two zero bytes, and bytes 6 and 7 are its UDP checksum.
-        // Use that checksum as the payload. The ones' complement sum is then 0xffff, so the new checksum is zero.
-        byte[] data = {bytes[6], bytes[7]};
+        // "bytes" is the translated packet with a payload of zeros, and bytes 6 and 7 are its UDP checksum.
+        // Put that checksum in the payload. The ones' complement sum is then 0xffff, so the new checksum is zero.
+        byte[] data = new byte[udp.data().length];
+        System.arraycopy(bytes, 6, data, 0, 2);
         Packet chosen = packet.with(udp.withData(data));
         assertThat(translated
                         .with(((Transport.Udp) translated.transport()).withData(data))
@@ -207,7 +208,7 @@ final class UdpRows {
             (byte) (udp.destinationPort() >>> 8),
             (byte) udp.destinationPort(),
             0,
-            10,
+            (byte) (8 + data.length),
             (byte) 0xff,
             (byte) 0xff
         };
