@@ -135,8 +135,13 @@ final class FullNat implements Part {
                         "new connection with a header for each request",
                         addresses,
                         effort,
-                        address -> load.run(address, address.equals(direct.backend()) ? Http.HTTP : Http.WITH_HEADER, effort.loadSeconds(), "-H 'Connection: close'"));
-                rows.accept(fresh.with(Goal.atLeast("weir XDP / HAProxy", fresh.ratio(WEIR, HAPROXY), 1.5)).noting("direct / HAProxy " + Numbers.text(fresh.ratio(DIRECT, HAPROXY))));
+                        address -> load.run(
+                                address,
+                                address.equals(direct.backend()) ? Http.HTTP : Http.WITH_HEADER,
+                                effort.loadSeconds(),
+                                "-H 'Connection: close'"));
+                rows.accept(fresh.with(Goal.atLeast("weir XDP / HAProxy", fresh.ratio(WEIR, HAPROXY), 1.5))
+                        .noting("direct / HAProxy " + Numbers.text(fresh.ratio(DIRECT, HAPROXY))));
             }
         } finally {
             Http.delete(files);

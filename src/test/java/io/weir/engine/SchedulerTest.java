@@ -76,7 +76,8 @@ class SchedulerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void closing_the_scheduler_lets_a_running_periodic_task_finish(boolean callerIsInterrupted) throws InterruptedException {
+    void closing_the_scheduler_lets_a_running_periodic_task_finish(boolean callerIsInterrupted)
+            throws InterruptedException {
         CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
         AtomicBoolean endedUninterrupted = new AtomicBoolean();
         scheduler.every("slow", SHORT, () -> {

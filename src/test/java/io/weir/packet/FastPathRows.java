@@ -175,7 +175,9 @@ final class FastPathRows {
     }
 
     private static void assertFast(Story story, Runnable packets) {
-        assertThat(usesSlowPath(story, packets)).as("a packet took the slow path").isFalse();
+        assertThat(usesSlowPath(story, packets))
+                .as("a packet took the slow path")
+                .isFalse();
     }
 
     /** Only the slow path writes the field "rewrite" of the per-CPU scratch memory, so a change there reveals it. */
@@ -193,12 +195,14 @@ final class FastPathRows {
 
     /** Copies each target's newest cached next hop to all CPUs, because this thread may move to another CPU. */
     private static void shareNextHops(BpfMap counters) {
-        TargetArrays.rewrite(counters, value -> ofEachCpu(counters, value)
-                .max(Comparator.comparingLong(cpu -> GENERATION.get(HOP.slice(cpu, 0))))
-                .ifPresent(cached -> ofEachCpu(counters, value).forEach(cpu -> {
-                    HOP.slice(cpu, 0).copyFrom(HOP.slice(cached, 0));
-                    HOP_CHECKED.set(cpu, HOP_CHECKED.get(cached));
-                })));
+        TargetArrays.rewrite(
+                counters,
+                value -> ofEachCpu(counters, value)
+                        .max(Comparator.comparingLong(cpu -> GENERATION.get(HOP.slice(cpu, 0))))
+                        .ifPresent(cached -> ofEachCpu(counters, value).forEach(cpu -> {
+                            HOP.slice(cpu, 0).copyFrom(HOP.slice(cached, 0));
+                            HOP_CHECKED.set(cpu, HOP_CHECKED.get(cached));
+                        })));
     }
 
     private static Stream<MemorySegment> ofEachCpu(BpfMap map, MemorySegment value) {

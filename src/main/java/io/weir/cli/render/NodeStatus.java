@@ -89,8 +89,10 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
     /** Prints problems first, then the targets, then details. Attached interfaces are listed only if verbose. */
     public void print(PrintWriter out, boolean verbose) {
         out.println("weir " + node.version() + " at " + url + ", up " + TextFormat.duration(node.uptimeMs()));
-        boolean reloadFailed = node.outages().stream().map(OutageView::kind).anyMatch(Outage.Kind.RELOAD_FAILED.word()::equals);
-        out.println((reloadFailed ? "the previous configuration is " : "the configuration is ") + (node.synchronised() ? "applied" : "not fully applied yet"));
+        boolean reloadFailed =
+                node.outages().stream().map(OutageView::kind).anyMatch(Outage.Kind.RELOAD_FAILED.word()::equals);
+        out.println((reloadFailed ? "the previous configuration is " : "the configuration is ")
+                + (node.synchronised() ? "applied" : "not fully applied yet"));
         printProblems(out);
         printPools(out);
         printAddresses(out);
