@@ -182,12 +182,26 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 	return delta;
 }
 
+/*
+ * Like flow_is_unchanged(), but also covers the fields that selected the next hop and the kind of rewrite. It is enough
+ * to load them again here, because a CPU keeps loads from the same address in order.
+ */
+static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
+{
+	const struct flow *flow = found->flow;
+
+	if (!is_x86())
+		digest += READ_ONCE(flow->target) + READ_ONCE(flow->mode) + READ_ONCE(flow->tunnel.family) +
+			  READ_ONCE(flow->tunnel.port);
+	return flow_is_unchanged(flow, found->word, digest);
+}
+
 /* Forwards a packet by direct server return, without a tunnel. */
 static __always_inline int forward_by_mac(hook_context *context, struct packet *packet, void *frame,
 					  const struct found_flow *found, const struct fast_route *route,
 					  const struct settings *settings)
 {
-	if (unlikely(!flow_is_unchanged(found->flow, found->word, route->hop->interface)))
+	if (unlikely(!found_is_unchanged(found, 0)))
 		return SLOW_PATH;
 	ttl_decrement(context, frame + ETH_HLEN, packet->family);
 	macs_write(frame, route->hop);
@@ -223,7 +237,6 @@ static __always_inline int forward_ip_in_ip(hook_context *context, struct packet
 	source = tunnel_source(flow->tunnel.source, flow->target, kind.family);
 	if (unlikely(!source))
 		return SLOW_PATH;
-	count_forwarded(packet, frame, found, route->counters, DIRECTION_FORWARD, settings);
 	ttl_decrement(context, frame + ETH_HLEN, packet->family);
 	if (unlikely(!hook_make_room(context, kind)))
 		return FAST_REWRITE_FAILED;
@@ -237,9 +250,9 @@ static __always_inline int forward_ip_in_ip(hook_context *context, struct packet
 		ipv4_write(frame + ETH_HLEN, &outer, source[0], flow->address);
 	else
 		ipv6_write(context, frame + ETH_HLEN, &outer, source, addresses->target);
-	if (unlikely(!flow_is_unchanged(flow, found->word,
-					outer_address_digest(frame, kind.family) + route->hop->interface)))
+	if (unlikely(!found_is_unchanged(found, outer_address_digest(frame, kind.family))))
 		return FAST_FLOW_GONE;
+	count_forwarded(packet, frame + overhead, found, route->counters, DIRECTION_FORWARD, settings);
 	return xdp_send(context->ingress_ifindex, route->hop);
 }
 
@@ -260,11 +273,11 @@ static __always_inline int forward_to_other_family(hook_context *context, struct
 	if (!route_packet(&route, &to_client, context, packet, frame, found, direction, true, settings) ||
 	    !mode_translate_fast(frame + packet->transport, found->flow, direction, &mode_delta))
 		return SLOW_PATH;
-	count_forwarded(packet, frame, found, route.counters, direction, settings);
 	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction,
 		     MODE_FULL_NAT | MODE_CROSS_FAMILY);
 	if (unlikely(!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite) + mode_delta)))
 		return FAST_FLOW_GONE;
+	count_forwarded(packet, frame, found, route.counters, direction, settings);
 	reread(packet, frame);
 	return send_rewritten(rewrite_to_other_family(context, packet, &rewrite, route.hop, mode_delta), context,
 			      route.hop);
@@ -337,7 +350,7 @@ static __always_inline int forward_found(hook_context *context, struct packet *p
 		return SLOW_PATH;
 	macs_write(frame, route.hop);
 	delta = translate_in_place(packet, frame, flow, direction, mode_delta);
-	if (unlikely(!flow_is_unchanged(flow, found->word, delta + route.hop->interface)))
+	if (unlikely(!found_is_unchanged(found, delta)))
 		return FAST_FLOW_GONE;
 	count_forwarded(packet, frame, found, route.counters, direction, settings);
 	return xdp_send(context->ingress_ifindex, route.hop);

@@ -186,7 +186,7 @@ static __always_inline bool is_final_ack(const struct unlocked_read *read, hook_
 	if (!frame || !mode_completes_handshake(context, &packet, read->flow) || must_defer_to_tc(&packet, hop) ||
 	    !fits_with_tunnel(&packet, read->flow, hop))
 		return false;
-	if (!may_be_for_own_server(&packet, read->flow))
+	if (!mode_keeps_addresses(read->flow->mode))
 		return true;
 	reread(&packet, frame);
 	return !is_for_own_server_inline(context, &packet);

@@ -63,15 +63,6 @@ static __always_inline bool fits_with_tunnel(const struct packet *packet, const 
 	return packet->bytes + tunnel_overhead(tunnel_of(flow)) <= hop->mtu;
 }
 
-/*
- * Whether the packet needs the is_for_own_server() check. With a tunnel, only packets from this host need it, because
- * other nodes forward by MAC address only if the listener has no tunnel.
- */
-static __always_inline bool may_be_for_own_server(const struct packet *packet, const struct flow *flow)
-{
-	return mode_keeps_addresses(flow->mode) && (!flow->tunnel.family || packet->interface == LOOPBACK_INTERFACE);
-}
-
 /* Fills in scratch->packet and the lookup key in scratch->entry. Returns false if the SYN needs the slow path. */
 static __always_inline bool read_syn(hook_context *context, struct scratch *scratch, enum family family,
 				     const struct settings *settings)
@@ -117,7 +108,9 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 		return SLOW_PATH;
 	if (settings->port_sets)
 		prefetch_for_insert(entry, service);
-	if (is_multicast(context, packet) || select_target(packet, service, settings, &scratch->choice, &index))
+	if (is_multicast(context, packet) ||
+	    (service->flags & SERVICE_DSR && is_for_own_server_inline(context, packet)) ||
+	    select_target(packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;
 	target = target_at(index);
 	counters = reachable_target(packet, index, settings);
@@ -127,8 +120,7 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry_assign(entry, index, target);
 	entry_begin(context, packet, entry, service, settings);
 	if (!mode_choose_fast(context, packet, entry, service, target) ||
-	    !fits_with_tunnel(packet, &entry->flow, &counters->hop) ||
-	    (may_be_for_own_server(packet, &entry->flow) && is_for_own_server_inline(context, packet)))
+	    !fits_with_tunnel(packet, &entry->flow, &counters->hop))
 		return SLOW_PATH;
 	inserted = insert_first(entry, settings);
 	if (inserted == FIRST_REFUSED)

@@ -51,9 +51,11 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 		return XDP_PASS;
 	/* Special interfaces (such as bond members) and tracing are both rare, so one branch skips both checks. */
 	if (unlikely(settings->special_interfaces | settings->trace_until)) {
-		if (is_standby(context->ingress_ifindex, settings))
+		const void *frame = packet_at(context, 0, ETH_HLEN);
+
+		if (!frame || is_standby(context->ingress_ifindex, settings))
 			return XDP_PASS;
-		if (settings->trace_until)
+		if (settings->trace_until && is_for_this_host(frame, context->ingress_ifindex, settings))
 			trace_begin(context, scratch_find(), TRACE_XDP);
 	}
 	verdict = try_fast_path(context, may_be_partial, settings);
