@@ -5,7 +5,6 @@ import io.weir.stats.Histogram;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -33,10 +32,18 @@ public final class CheckLatencies {
         targets.keySet().retainAll(present);
     }
 
-    /** Visits the histogram of each target in {@code present}, in that set's order. Discards all other histograms. */
-    void forEach(Set<ProxyTarget> present, BiConsumer<ProxyTarget, Histogram> visitor) {
-        keep(present);
-        present.forEach(
-                target -> Optional.ofNullable(targets.get(target)).ifPresent(times -> visitor.accept(target, times)));
+    /** Visits the histogram of each target in {@code present}, in that map's order. Discards all other histograms. */
+    <T> void forEach(Map<ProxyTarget, T> present, BiConsumer<T, Histogram> visitor) {
+        int visited = 0;
+        for (Map.Entry<ProxyTarget, T> target : present.entrySet()) {
+            Histogram times = targets.get(target.getKey());
+            if (times != null) {
+                visitor.accept(target.getValue(), times);
+                visited++;
+            }
+        }
+        if (visited != targets.size()) {
+            keep(present.keySet());
+        }
     }
 }

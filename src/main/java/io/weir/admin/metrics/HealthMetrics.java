@@ -10,7 +10,6 @@ import io.weir.engine.Snapshot;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.policy.HealthTrack.Status;
-import java.util.List;
 import java.util.Map;
 
 /** The metrics of health, health checks and circuit breakers, for each target of a proxy. */
@@ -25,12 +24,8 @@ record HealthMetrics(CheckLatencies latencies) {
                 "lb_health_check_latency_seconds",
                 Type.HISTOGRAM,
                 "Duration of health checks, including failed checks.",
-                "proxy_name",
-                "target_id");
-        latencies.forEach(
-                backends.keySet(),
-                (target, times) -> checks.add(
-                        times::distribution, target.proxy(), target.endpoint().toString()));
+                MetricTarget.CHECK_LABELS);
+        latencies.forEach(backends, (backend, times) -> checks.add(times::distribution, backend.checkLabels()));
         MetricFamily state = page.gauge(
                 "lb_circuit_breaker_state",
                 "Circuit breaker state (0=closed, 1=half-open, 2=open).",
@@ -40,7 +35,7 @@ record HealthMetrics(CheckLatencies latencies) {
                 "Fraction of a backend's connections that its circuit breaker counts as failed (0 to 1).",
                 MetricTarget.LABELS);
         backends.forEach((target, backend) -> {
-            List<String> labels = backend.labels();
+            Labels labels = backend.labels();
             health.add(isHealthy(snapshot, target, backend) ? 1 : 0, labels);
             if (hasCircuit(snapshot, target, backend)) {
                 CircuitStatus circuit = snapshot.conditions().circuit(target);

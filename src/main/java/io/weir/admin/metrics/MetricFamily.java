@@ -1,7 +1,6 @@
 package io.weir.admin.metrics;
 
 import io.prometheus.client.Collector.Type;
-import io.weir.model.Plural;
 import io.weir.stats.Distribution;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,12 +12,10 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
 
     sealed interface Sample {
 
-        List<String> labelValues();
-
-        record Value(List<String> labelValues, double value) implements Sample {}
+        record Value(Labels labels, double value) implements Sample {}
 
         /** A histogram sample. Buckets are fetched on demand, because holding them for all targets takes megabytes. */
-        record Times(List<String> labelValues, Supplier<Distribution> distribution) implements Sample {}
+        record Times(Labels labels, Supplier<Distribution> distribution) implements Sample {}
     }
 
     /** Creates the metric families of one scrape, and keeps them in the order of creation. */
@@ -45,27 +42,19 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
     }
 
     void add(double value, String... labelValues) {
-        add(value, List.of(labelValues));
+        add(value, new Labels(labels, labelValues));
     }
 
-    void add(double value, List<String> labelValues) {
-        samples.add(new Sample.Value(checked(labelValues), value));
+    void add(double value, Labels encoded) {
+        samples.add(new Sample.Value(encoded, value));
     }
 
     void add(boolean value, String... labelValues) {
         add(value ? 1 : 0, labelValues);
     }
 
-    void add(Supplier<Distribution> distribution, String... labelValues) {
-        samples.add(new Sample.Times(checked(List.of(labelValues)), distribution));
-    }
-
-    private List<String> checked(List<String> values) {
-        if (values.size() != labels.size()) {
-            throw new IllegalArgumentException(
-                    name + " has " + Plural.of(labels.size(), "label") + ", not " + values.size());
-        }
-        return values;
+    void add(Supplier<Distribution> distribution, Labels encoded) {
+        samples.add(new Sample.Times(encoded, distribution));
     }
 
     static double seconds(Duration time) {

@@ -14,10 +14,12 @@ import java.util.TreeMap;
  *
  * @param index the target's index in the data path; 0 while it has none
  * @param labels the values of {@link #LABELS}. For a link-local target, {@code target_ip} includes the interface
+ * @param checkLabels the values of {@link #CHECK_LABELS}
  */
-record MetricTarget(ProxyStatus status, int index, List<String> labels) {
+record MetricTarget(ProxyStatus status, int index, Labels labels, Labels checkLabels) {
 
     static final String[] LABELS = {"proxy_name", "target_ip", "target_port"};
+    static final String[] CHECK_LABELS = {"proxy_name", "target_id"};
 
     /** The targets of all proxies, sorted. A target that several routes of one proxy use is listed once. */
     static Map<ProxyTarget, MetricTarget> all(Snapshot snapshot) {
@@ -27,13 +29,18 @@ record MetricTarget(ProxyStatus status, int index, List<String> labels) {
                     .forEach(target -> target.endpoint()
                             .ifPresent(endpoint -> all.computeIfAbsent(
                                     new ProxyTarget(status.proxy().name(), endpoint),
-                                    key -> new MetricTarget(status, target.index(), labelsOf(key)))));
+                                    key -> new MetricTarget(
+                                            status,
+                                            target.index(),
+                                            labelsOf(key),
+                                            new Labels(List.of(CHECK_LABELS), key.proxy(), endpoint.toString())))));
         }
         return new LinkedHashMap<>(all);
     }
 
-    static List<String> labelsOf(ProxyTarget target) {
-        return List.of(
+    static Labels labelsOf(ProxyTarget target) {
+        return new Labels(
+                List.of(LABELS),
                 target.proxy(),
                 target.endpoint().scopedAddress(),
                 target.endpoint().portText());

@@ -7,11 +7,11 @@ import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
 import io.weir.model.BgpStatus;
 import io.weir.model.Outage;
-import io.weir.model.ProxyTarget;
 import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.Distribution;
 import io.weir.stats.Latencies;
+import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +50,9 @@ public final class Metrics {
     private final DataPathMetrics dataPath;
     private final Supplier<ClusterStatus> cluster;
     private volatile Supplier<BgpStatus> bgp = () -> BgpStatus.NONE;
+
+    /** A soft reference, so that the targets of the last scrape never take heap that a reload needs. */
+    private SoftReference<@Nullable MetricTargets> lastTargets = new SoftReference<>(null);
 
     /**
      * @param answers the handshake latencies of targets
@@ -97,12 +100,16 @@ public final class Metrics {
      */
     synchronized List<MetricFamily> families() {
         Snapshot snapshot = snapshots.get();
-        Map<ProxyTarget, MetricTarget> backends = MetricTarget.all(snapshot);
+        MetricTargets targets = lastTargets.get();
+        if (targets == null || !targets.matches(snapshot)) {
+            targets = MetricTargets.of(snapshot);
+            lastTargets = new SoftReference<>(targets);
+        }
         MetricFamily.Page page = new MetricFamily.Page();
         node.addState(page, snapshot);
-        traffic.addTo(page, snapshot, backends);
-        health.addTo(page, snapshot, backends);
-        dataPath.addTo(page, snapshot, backends);
+        traffic.addTo(page, snapshot, targets);
+        health.addTo(page, snapshot, targets.backends());
+        dataPath.addTo(page, snapshot, targets.backends());
         ClusterMetrics.addTo(page, cluster.get());
         ClusterMetrics.addTo(page, bgp.get());
         node.addProblemsAndHeap(page);
@@ -136,10 +143,11 @@ public final class Metrics {
             List<MetricFamilySamples.Sample> samples = new ArrayList<>();
             for (Sample sample : family.samples()) {
                 switch (sample) {
-                    case Sample.Value(List<String> values, double value) ->
-                        samples.add(new MetricFamilySamples.Sample(family.name(), family.labels(), values, value));
-                    case Sample.Times(List<String> values, Supplier<Distribution> times) ->
-                        add(family, values, times.get(), samples);
+                    case Sample.Value(Labels labels, double value) ->
+                        samples.add(
+                                new MetricFamilySamples.Sample(family.name(), family.labels(), labels.values(), value));
+                    case Sample.Times(Labels labels, Supplier<Distribution> times) ->
+                        add(family, labels.values(), times.get(), samples);
                 }
             }
             return samples;

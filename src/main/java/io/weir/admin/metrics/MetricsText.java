@@ -73,20 +73,18 @@ final class MetricsText {
                 : name;
         put(bytes("# HELP " + published + " " + family.help() + "\n# TYPE " + published + " " + word(family.type())
                 + "\n"));
-        byte[][] labels =
-                family.labels().stream().map(label -> bytes(label + "=\"")).toArray(byte[][]::new);
         byte[] plain = bytes(name);
         byte[] bucket = bytes(name + "_bucket");
         byte[] count = bytes(name + "_count");
         byte[] sum = bytes(name + "_sum");
         for (Sample sample : family.samples()) {
-            if (sample instanceof Sample.Times(List<String> values, Supplier<Distribution> reading)) {
+            if (sample instanceof Sample.Times(Labels labels, Supplier<Distribution> reading)) {
                 Distribution times = reading.get();
-                addBuckets(bucket, labels, values, times);
-                add(count, labels, values, times.count());
-                add(sum, labels, values, MetricFamily.seconds(times.sum()));
+                addBuckets(bucket, labels, times);
+                add(count, labels, times.count());
+                add(sum, labels, MetricFamily.seconds(times.sum()));
             } else if (sample instanceof Sample.Value one) {
-                add(plain, labels, one.labelValues(), one.value());
+                add(plain, one.labels(), one.value());
             }
             if (length >= PART_BYTES) {
                 parts.accept(ByteBuffer.wrap(text, 0, length));
@@ -101,10 +99,11 @@ final class MetricsText {
                 : type.name().toLowerCase(Locale.ROOT);
     }
 
-    private void addBuckets(byte[] name, byte[][] labels, List<String> values, Distribution times) {
+    private void addBuckets(byte[] name, Labels labels, Distribution times) {
         int start = length;
-        begin(name, labels, values);
-        put(labels.length == 0 ? '{' : ',');
+        put(name);
+        put(labels.text);
+        put(labels.text.length == 0 ? '{' : ',');
         byte[] beginning = Arrays.copyOfRange(text, start, length);
         for (Distribution.Bucket below : times.buckets()) {
             put(bounds.computeIfAbsent(below.bound(), time -> bound(MetricFamily.seconds(time))));
@@ -119,23 +118,13 @@ final class MetricsText {
         return bytes("le=\"" + Collector.doubleToGoString(seconds) + "\"}");
     }
 
-    private void add(byte[] name, byte[][] labels, List<String> values, double value) {
-        begin(name, labels, values);
-        if (labels.length > 0) {
+    private void add(byte[] name, Labels labels, double value) {
+        put(name);
+        put(labels.text);
+        if (labels.text.length > 0) {
             put('}');
         }
         end(value);
-    }
-
-    /** Writes a sample's name and labels, without the closing brace. */
-    private void begin(byte[] name, byte[][] labels, List<String> values) {
-        put(name);
-        for (int i = 0; i < labels.length; i++) {
-            put(i == 0 ? '{' : ',');
-            put(labels[i]);
-            putEscaped(values.get(i));
-            put('"');
-        }
     }
 
     private void end(double value) {
@@ -149,17 +138,6 @@ final class MetricsText {
             put(bytes(Long.toString(whole)));
         }
         put('\n');
-    }
-
-    private void putEscaped(String value) {
-        byte[] bytes = bytes(value);
-        for (byte next : bytes) {
-            if (next == '"' || next == '\\' || next == '\n') {
-                put(bytes(value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n")));
-                return;
-            }
-        }
-        put(bytes);
     }
 
     private void put(char ascii) {

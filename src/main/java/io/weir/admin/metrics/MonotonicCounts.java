@@ -32,6 +32,11 @@ final class MonotonicCounts<K, S> {
     private final LinkedHashMap<K, long[]> gone = new LinkedHashMap<>();
     private final LinkedHashMap<K, long[]> goneDiscovered = new LinkedHashMap<>();
 
+    /** The number of the current scrape, and how many keys it has updated. */
+    private int scrape = 1;
+
+    private int updated;
+
     /** @param numbers the number of counters that each key has */
     MonotonicCounts(int numbers) {
         this.numbers = numbers;
@@ -55,6 +60,8 @@ final class MonotonicCounts<K, S> {
          */
         private boolean wasConfigured;
 
+        private int lastScrape;
+
         Account(long[] carried) {
             this.carried = carried;
         }
@@ -73,8 +80,10 @@ final class MonotonicCounts<K, S> {
         }
 
         long[] sum() {
-            long[] sum = carried.clone();
-            last.forEach((_, row) -> add(sum, row));
+            long[] sum = Arrays.copyOf(carried, carried.length);
+            for (Map.Entry<S, long[]> slot : last.entrySet()) {
+                add(sum, slot.getValue());
+            }
             return sum;
         }
     }
@@ -92,14 +101,30 @@ final class MonotonicCounts<K, S> {
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {
         Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
-        now.forEach((key, rows) -> {
-            Account<S> account = accounts.computeIfAbsent(key, this::open);
-            account.wasConfigured |= isConfigured.test(key);
-            shown.put(key, account.update(rows));
-        });
-        if (accounts.size() > now.size()) {
-            List<K> ended = accounts.keySet().stream()
-                    .filter(key -> !now.containsKey(key))
+        now.forEach((key, rows) -> shown.put(key, update(key, rows, isConfigured.test(key))));
+        endScrape();
+        return shown;
+    }
+
+    /** Like {@link #settle}, but for one key. Call {@link #endScrape} after the last key. */
+    long[] update(K key, Map<S, long[]> rows, boolean isConfigured) {
+        Account<S> account = accounts.get(key);
+        if (account == null) {
+            account = open(key);
+            accounts.put(key, account);
+        }
+        updated += account.lastScrape == scrape ? 0 : 1;
+        account.lastScrape = scrape;
+        account.wasConfigured |= isConfigured;
+        return account.update(rows);
+    }
+
+    /** Treats the keys that were not updated since the last call as removed. */
+    void endScrape() {
+        if (accounts.size() > updated) {
+            List<K> ended = accounts.entrySet().stream()
+                    .filter(account -> account.getValue().lastScrape != scrape)
+                    .map(Map.Entry::getKey)
                     .toList();
             for (K key : ended) {
                 Account<S> account = Objects.requireNonNull(accounts.remove(key));
@@ -112,7 +137,8 @@ final class MonotonicCounts<K, S> {
         while (goneDiscovered.size() > REMEMBERED_DISCOVERED) {
             goneDiscovered.pollFirstEntry();
         }
-        return shown;
+        scrape++;
+        updated = 0;
     }
 
     private Account<S> open(K key) {

@@ -12,13 +12,12 @@ import io.weir.stats.DataPathCounts.Place;
 import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Latencies;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -30,11 +29,7 @@ import java.util.stream.Collectors;
  */
 final class TrafficMetrics {
 
-    private static final String[] TARGET = {"target_ip", "target_port"};
-    private static final String[] DIRECTED = {"target_ip", "target_port", "direction"};
-
     private static final String[] PROXY_DIRECTED = {"proxy_name", "target_ip", "target_port", "direction"};
-    private static final List<String> DIRECTIONS = List.of("forward", "reverse");
 
     private final Supplier<Snapshot> snapshots;
     private final DataPathCounts counts;
@@ -53,24 +48,25 @@ final class TrafficMetrics {
         this.latencies = latencies;
     }
 
-    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
+    void addTo(Page page, Snapshot snapshot, MetricTargets sorted) {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
         Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
         Map<Integer, Endpoint> targets = snapshot.targetsStillIn(snapshots.get());
         Predicate<Endpoint> isConfigured = configured(snapshot);
-        addTargetTraffic(page, targets, traffic, isConfigured);
+        addTargetTraffic(page, sorted.servers(), targets, traffic, isConfigured);
         addProxyTraffic(page, snapshot, targets, byProxy, isConfigured);
-        addProxyConnections(page, snapshot, targets, connections, backends, isConfigured);
+        addProxyConnections(page, snapshot, targets, connections, sorted.backends(), isConfigured);
         MetricFamily handshakes = page.add(
                 "lb_backend_latency_seconds",
                 Type.HISTOGRAM,
                 "Time from a client's SYN to the backend's reply. Measured only while statistics are enabled.",
-                TARGET);
+                MetricTargets.LABELS);
         latencies.keep(new HashSet<>(snapshot.targets().values()));
         latencies
                 .handshakes()
-                .forEach((target, times) -> handshakes.add(() -> times, target.scopedAddress(), target.portText()));
+                .forEach((target, times) -> handshakes.add(
+                        () -> times, new Labels(handshakes.labels(), target.scopedAddress(), target.portText())));
     }
 
     /**
@@ -90,31 +86,32 @@ final class TrafficMetrics {
 
     private void addTargetTraffic(
             Page page,
+            List<MetricTargets.Server> servers,
             Map<Integer, Endpoint> targets,
             Map<Integer, Traffic> traffic,
             Predicate<Endpoint> isConfigured) {
-        Map<Endpoint, Map<Integer, long[]>> rows = LinkedHashMap.newLinkedHashMap(targets.size());
-        List<Map.Entry<Integer, Endpoint>> sorted = new ArrayList<>(targets.entrySet());
-        sorted.sort(Map.Entry.comparingByValue()); // cheap, because the list is nearly sorted already
-        for (Map.Entry<Integer, Endpoint> target : sorted) {
-            Traffic of = traffic.get(target.getKey());
-            if (of != null) {
-                rows.merge(target.getValue(), Map.of(target.getKey(), row(of)), TrafficMetrics::union);
+        MetricFamily open = page.gauge("lb_connections_active", "Open connections per backend.", MetricTargets.LABELS);
+
+        MetricFamily bytes =
+                page.counter("lb_bytes_total", "Bytes transferred, with IP headers.", MetricTargets.DIRECTED);
+        MetricFamily packets = page.counter("lb_packets_total", "Packets transferred.", MetricTargets.DIRECTED);
+        for (MetricTargets.Server server : servers) {
+            Map<Integer, long[]> rows = Map.of();
+            long active = 0;
+            for (Integer index : server.indices()) {
+                Traffic of = traffic.get(index);
+                if (of != null && targets.containsKey(index)) {
+                    rows = union(rows, Map.of(index, row(of)));
+                    active += of.active();
+                }
+            }
+            if (!rows.isEmpty()) {
+                open.add(active, server.labels());
+                long[] row = volumes.update(server.endpoint(), rows, isConfigured.test(server.endpoint()));
+                add(packets, bytes, row, server.forward(), server.reverse());
             }
         }
-        MetricFamily open = page.gauge("lb_connections_active", "Open connections per backend.", TARGET);
-
-        MetricFamily bytes = page.counter("lb_bytes_total", "Bytes transferred, with IP headers.", DIRECTED);
-        MetricFamily packets = page.counter("lb_packets_total", "Packets transferred.", DIRECTED);
-        volumes.settle(rows, isConfigured).forEach((endpoint, row) -> {
-            List<String> labels = List.of(endpoint.scopedAddress(), endpoint.portText());
-            long active = 0;
-            for (Integer index : rows.getOrDefault(endpoint, Map.of()).keySet()) {
-                active += traffic.getOrDefault(index, Traffic.NONE).active();
-            }
-            open.add(active, labels);
-            add(packets, bytes, row, labels);
-        });
+        volumes.endScrape();
     }
 
     private void addProxyTraffic(
@@ -133,7 +130,14 @@ final class TrafficMetrics {
                 page.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
         proxyVolumes
                 .settle(rows, target -> isConfigured.test(target.endpoint()))
-                .forEach((target, row) -> add(packets, bytes, row, MetricTarget.labelsOf(target)));
+                .forEach((target, row) ->
+                        add(packets, bytes, row, labels(target, "forward"), labels(target, "reverse")));
+    }
+
+    private static Labels labels(ProxyTarget target, String direction) {
+        Endpoint endpoint = target.endpoint();
+        return new Labels(
+                List.of(PROXY_DIRECTED), target.proxy(), endpoint.scopedAddress(), endpoint.portText(), direction);
     }
 
     private void addProxyConnections(
@@ -147,22 +151,21 @@ final class TrafficMetrics {
                 "lb_backend_connections", "Open connections to a backend through the proxy.", MetricTarget.LABELS);
         MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTarget.LABELS);
         Map<ProxyTarget, Long> active = new HashMap<>();
-        connections.forEach((place, of) ->
-                target(place, snapshot, targets).ifPresent(target -> active.merge(target, of.active(), Long::sum)));
-        Map<ProxyTarget, Map<Place, long[]>> rows = LinkedHashMap.newLinkedHashMap(backends.size());
+        Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
+        connections.forEach((place, of) -> target(place, snapshot, targets).ifPresent(target -> {
+            active.merge(target, of.active(), Long::sum);
+            rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::union);
+        }));
         backends.forEach((target, backend) -> {
             if (target.endpoint().equals(targets.get(backend.index()))) { // report 0 for idle targets too
                 open.add(active.getOrDefault(target, 0L), backend.labels());
-                rows.put(target, Map.of(backend.place(), new long[1]));
+                Map<Place, long[]> own = Objects.requireNonNullElse(rows.remove(target), Map.of());
+                opened.add(openings.update(target, own, isConfigured.test(target.endpoint()))[0], backend.labels());
             }
         });
-        connections.forEach((place, of) -> target(place, snapshot, targets)
-                .ifPresent(target ->
-                        rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::union)));
-        openings.settle(rows, target -> isConfigured.test(target.endpoint())).forEach((target, row) -> {
-            MetricTarget backend = backends.get(target);
-            opened.add(row[0], backend == null ? MetricTarget.labelsOf(target) : backend.labels());
-        });
+        // The remaining rows belong to removed targets. This call also ends the scrape for the targets above.
+        openings.settle(rows, target -> isConfigured.test(target.endpoint()))
+                .forEach((target, row) -> opened.add(row[0], MetricTarget.labelsOf(target)));
     }
 
     private static long[] row(Traffic traffic) {
@@ -172,14 +175,11 @@ final class TrafficMetrics {
     }
 
     /** Adds one packet sample and one byte sample per traffic direction, from the counters in {@code row}. */
-    private static void add(MetricFamily packets, MetricFamily bytes, long[] row, List<String> labels) {
-        for (int i = 0; i < DIRECTIONS.size(); i++) {
-            String[] words = labels.toArray(new String[labels.size() + 1]);
-            words[labels.size()] = DIRECTIONS.get(i);
-            List<String> directed = Arrays.asList(words);
-            packets.add(row[i], directed);
-            bytes.add(row[DIRECTIONS.size() + i], directed);
-        }
+    private static void add(MetricFamily packets, MetricFamily bytes, long[] row, Labels forward, Labels reverse) {
+        packets.add(row[0], forward);
+        packets.add(row[1], reverse);
+        bytes.add(row[2], forward);
+        bytes.add(row[3], reverse);
     }
 
     /**
@@ -187,6 +187,9 @@ final class TrafficMetrics {
      * {@code Map.copyOf} needs a fifth of the memory of a HashMap.
      */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
+        if (earlier.isEmpty()) {
+            return later;
+        }
         Map<S, long[]> union = new HashMap<>(earlier);
         union.putAll(later);
         return Map.copyOf(union);

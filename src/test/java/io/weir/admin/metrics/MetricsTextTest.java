@@ -36,4 +36,12 @@ class MetricsTextTest {
                     .endsWith("\nlb_test{name=\"" + "x".repeat(length) + "\"} -1.5\n");
         }
     }
+
+    @Test
+    void encoded_labels_decode_to_their_values() {
+        for (String value : List.of("", "büro", "a\",b=\"c", "\\", "\\n", "two\nlines\r")) {
+            assertThat(new Labels(List.of("a", "b"), value, "last").values()).containsExactly(value, "last");
+        }
+        assertThat(new Labels(List.of()).values()).isEmpty();
+    }
 }

@@ -69,6 +69,19 @@ class MonotonicCountsTest {
         assertThat(shown.get("other 16000")).containsExactly(10, 100);
     }
 
+    @Test
+    void a_key_counts_as_removed_only_if_a_scrape_did_not_update_it() {
+        Map<Integer, long[]> rows = Map.of(1, row(5, 50));
+        counts.settle(Map.of("web", rows, "removed", rows));
+
+        counts.update("web", rows, true);
+        counts.update("web", rows, true);
+        counts.endScrape();
+
+        assertThat(counts.update("web", rows, true)).containsExactly(5, 50);
+        assertThat(counts.update("removed", rows, true)).containsExactly(10, 100);
+    }
+
     private static long[] row(long... numbers) {
         return numbers;
     }
