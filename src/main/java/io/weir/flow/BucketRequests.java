@@ -9,9 +9,6 @@ final class BucketRequests {
     /** The hash buckets in which this node's copy of the peer's flows is wrong or incomplete. */
     private final BitSet wanted = new BitSet();
 
-    /** The hashes of the peer's open flows whose proxy or target is not configured on this node. */
-    private final FlowFingerprintSet unknown = new FlowFingerprintSet(0);
-
     /**
      * Schedules when to ask the peer to resend the flows that did not fit into this node's replica table. The request
      * is sent only when the table has room again.
@@ -87,22 +84,6 @@ final class BucketRequests {
         wanted.or(buckets);
     }
 
-    void unknown(long fingerprint) {
-        unknown.put(fingerprint);
-    }
-
-    /** Removes a closed or updated flow from {@link #unknown}. The caller must check an updated flow again. */
-    void changed(long fingerprint) {
-        if (unknown.size() > 0) {
-            unknown.remove(fingerprint);
-        }
-    }
-
-    /** Empties {@link #unknown} and frees its off-heap memory. Call this before discarding this object. */
-    void forgetUnknown() {
-        unknown.clear();
-    }
-
     void refused(long fingerprint, long now) {
         refused.add(fingerprint, now);
     }
@@ -113,24 +94,14 @@ final class BucketRequests {
         contestedHere.set(ownBucket);
     }
 
-    /** Whether any of the peer's flows could not be stored here, including flows with a target unknown to this node. */
+    /** Whether any of the peer's flows is missing here, or did not fit. */
     boolean lacksFlows() {
-        return !wanted.isEmpty() || unknown.size() > 0 || !refused.buckets.isEmpty();
-    }
-
-    void configured() {
-        wanted.or(unknown.usedBuckets());
-        unknown.clear();
+        return !wanted.isEmpty() || !refused.buckets.isEmpty();
     }
 
     /** Clears the pending requests for the hash buckets that the peer has started to resend. */
     void granted(BitSet buckets) {
         wanted.andNot(buckets);
-        unknown.begin();
-        unknown.sweep(buckets); // directly after begin(), this removes every flow in these buckets
-        if (unknown.size() == 0) {
-            unknown.clear(); // sweep() frees no memory
-        }
         refused.granted(buckets);
         contested.granted(buckets);
     }

@@ -182,7 +182,7 @@ final class FlowExchange {
     }
 
     void configured() {
-        incoming.values().forEach(peer -> peer.flows().requests().configured());
+        incoming.values().forEach(peer -> peer.flows().configured());
     }
 
     /** Compares checksums with all peers now, to verify the replicas on both sides. */

@@ -19,12 +19,16 @@ import java.util.stream.IntStream;
 final class FlowFingerprintSet {
 
     private static final int SMALLEST = 1024;
+    private static final int PREFETCHED = 64;
     private static final long GENERATION = 1;
 
     private final long secret;
 
     /** An open-addressing hash table; 0 is a free slot. An entry's lowest bit is the mark for {@link #sweep}. */
     private Slots slots = new Slots(SMALLEST);
+
+    /** The slots of the flows that the caller has {@linkplain #flag flagged}. */
+    private BitSet flagged = new BitSet();
 
     private int size;
     private long generation;
@@ -47,16 +51,26 @@ final class FlowFingerprintSet {
         return FlowFingerprint.of(flow, secret);
     }
 
-    /** Returns the hashes of these flows. Also prefetches their slots, so that the CPU loads them in parallel. */
+    /** Returns the hashes of these flows. */
     long[] of(List<FlowRecord> flows) {
         long[] fingerprints = new long[flows.size()];
         for (int i = 0; i < fingerprints.length; i++) {
             fingerprints[i] = of(flows.get(i));
         }
-        for (long fingerprint : fingerprints) {
-            slots.get(FlowFingerprint.spread(fingerprint) & slots.length - 1);
-        }
         return fingerprints;
+    }
+
+    /**
+     * Loads the slots of the next hashes in parallel. Call this with each index of a loop over the hashes. It loads
+     * small groups, because the slots of a whole frame lie in more pages than the TLB holds.
+     */
+    void prefetch(long[] fingerprints, int index) {
+        if ((index & PREFETCHED - 1) == 0) {
+            int end = Math.min(fingerprints.length, index + PREFETCHED);
+            for (int i = index; i < end; i++) {
+                slots.get(FlowFingerprint.spread(fingerprints[i]) & slots.length - 1);
+            }
+        }
     }
 
     int size() {
@@ -73,7 +87,7 @@ final class FlowFingerprintSet {
         return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
     }
 
-    /** Adds a flow, replacing any flow with the same protocol, client and VIP. */
+    /** Adds a flow, replacing any flow with the same protocol, client and VIP. The flow is then not flagged. */
     void put(long fingerprint) {
         int slot = slot(fingerprint);
         long before = slots.get(slot) & ~GENERATION;
@@ -81,11 +95,39 @@ final class FlowFingerprintSet {
         if (before == 0) {
             size++;
             counts[FlowFingerprint.bucket(fingerprint)]++;
+        } else {
+            flagged.clear(slot);
         }
         sums[FlowFingerprint.bucket(fingerprint)] ^= before ^ fingerprint;
         if (size > slots.length / 4 * 3) {
             resize(slots.length * 2);
         }
+    }
+
+    /** Flags flows of this set, until they are replaced or removed. The flags take one bit of heap per slot. */
+    void flag(long... fingerprints) {
+        for (int i = 0; i < fingerprints.length; i++) {
+            prefetch(fingerprints, i);
+            int slot = slot(fingerprints[i]);
+            flagged.set(slot, slots.get(slot) != 0);
+        }
+    }
+
+    boolean hasFlagged() {
+        return !flagged.isEmpty();
+    }
+
+    /** Clears the flags in the given hash buckets, and returns those buckets that had a flagged flow. */
+    BitSet unflag(BitSet buckets) {
+        BitSet found = new BitSet();
+        for (int slot = flagged.nextSetBit(0); slot >= 0; slot = flagged.nextSetBit(slot + 1)) {
+            int bucket = FlowFingerprint.bucket(slots.get(slot));
+            if (buckets.get(bucket)) {
+                found.set(bucket);
+                flagged.clear(slot);
+            }
+        }
+        return found;
     }
 
     void remove(long fingerprint) {
@@ -102,6 +144,7 @@ final class FlowFingerprintSet {
     void clear() {
         slots.free();
         slots = new Slots(SMALLEST);
+        flagged = new BitSet();
         size = 0;
         Arrays.fill(counts, 0);
         Arrays.fill(sums, 0);
@@ -151,11 +194,6 @@ final class FlowFingerprintSet {
         return sums.clone();
     }
 
-    /** Returns the hash buckets that contain a flow. */
-    BitSet usedBuckets() {
-        return differing(new int[counts.length], new long[sums.length]);
-    }
-
     BitSet differing(int[] otherCounts, long[] otherSums) {
         BitSet differing = new BitSet(FlowFingerprint.BUCKETS);
         IntStream.range(0, FlowFingerprint.BUCKETS)
@@ -188,19 +226,27 @@ final class FlowFingerprintSet {
             int home = FlowFingerprint.spread(slots.get(next)) & mask;
             if ((next - home & mask) >= (next - free & mask)) {
                 slots.set(free, slots.get(next));
+                flagged.set(free, flagged.get(next));
                 free = next;
             }
         }
         slots.set(free, 0);
+        flagged.clear(free);
     }
 
     private void resize(int length) {
         Slots old = slots;
+        BitSet wasFlagged = flagged;
         slots = new Slots(length);
+        flagged = new BitSet();
         for (int slot = 0; slot < old.length; slot++) {
             long entry = old.get(slot);
             if (entry != 0) {
-                slots.set(slot(entry), entry);
+                int moved = slot(entry);
+                slots.set(moved, entry);
+                if (wasFlagged.get(slot)) {
+                    flagged.set(moved);
+                }
             }
         }
         old.free();

@@ -79,7 +79,7 @@ final class IncomingStream {
 
     /** Whether this node could take over all of the peer's flows. False while some flows are being resent. */
     boolean isComplete() {
-        return isInSync() && state != State.REPAIRING && !flows.requests().lacksFlows();
+        return isInSync() && state != State.REPAIRING && !flows.lacksFlows();
     }
 
     /** Handles a reconnect: resets the network delay estimate, and resends the last ACK in case it was lost. */

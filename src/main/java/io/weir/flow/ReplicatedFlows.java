@@ -59,7 +59,10 @@ final class ReplicatedFlows {
     private final Shadows shadows;
     private final FlowOwners owners;
     private long table;
+
+    /** The peer's open flows. A flow is flagged if its proxy or target is not configured on this node. */
     private FlowFingerprintSet flows = new FlowFingerprintSet(0);
+
     private BucketRequests requests = new BucketRequests();
     private BitSet announced = new BitSet();
 
@@ -113,7 +116,6 @@ final class ReplicatedFlows {
     /** Handles the peer's death. Forgets its reports, but leaves the replicas in the kernel for a takeover. */
     void dead() {
         flows.clear();
-        requests.forgetUnknown();
         hasOldShadows = true;
         unreported = false;
     }
@@ -121,7 +123,6 @@ final class ReplicatedFlows {
     /** Removes the replicas of a peer that has disabled replication. Keeps those that another peer also reports. */
     void sharingStopped() {
         flows.clear();
-        requests.forgetUnknown();
         requests = new BucketRequests();
         overfull = false;
         hasOldShadows = false;
@@ -139,7 +140,7 @@ final class ReplicatedFlows {
             flows = new FlowFingerprintSet(hello.secret());
             hasOldShadows = shadows.count(owner) > 0;
         }
-        requests.forgetUnknown();
+        flows.unflag(OwnFlowIndex.ALL);
         requests = new BucketRequests();
         overfull = false;
     }
@@ -148,6 +149,7 @@ final class ReplicatedFlows {
     void onBegin(BitSet buckets) {
         announced = buckets;
         requests.granted(buckets);
+        flows.unflag(buckets);
         flows.begin();
     }
 
@@ -180,6 +182,16 @@ final class ReplicatedFlows {
         if (flows.contains(fingerprint)) {
             requests.missing(fingerprint);
         }
+    }
+
+    /** Requests the flows again whose proxy or target was unknown. Called after a configuration change. */
+    void configured() {
+        requests.differing(flows.unflag(OwnFlowIndex.ALL));
+    }
+
+    /** Whether any of the peer's flows could not be stored here, or has a proxy or target unknown to this node. */
+    boolean lacksFlows() {
+        return requests.lacksFlows() || flows.hasFlagged();
     }
 
     BucketRequests requests() {
@@ -262,11 +274,11 @@ final class ReplicatedFlows {
         List<FlowRecord> both = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
         for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
+            flows.prefetch(fingerprints, i);
             Change change = changes.get(i);
             if (!change.open() && owners.isOwn(change.flow())) {
                 applySkippedCloseFlags(changes, fingerprints, i, late, now);
             }
-            requests.changed(fingerprints[i]); // must follow the call above, which may store the flow again
             if (!change.open()) {
                 closed.add(change.flow());
                 continue;
@@ -362,7 +374,7 @@ final class ReplicatedFlows {
         kept += result.kept().size();
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
-        result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
+        flows.flag(flows.of(result.unknown()));
         // result.kept() lists the flows that both this node and the peer still forward. Only one node should forward
         // each flow, and the other should keep a replica. So request these flows again later, to repeat the decision.
         // Skip a flow if the peer cannot store a replica of it, because the peer would never give that flow up.

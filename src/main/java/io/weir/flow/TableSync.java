@@ -42,6 +42,7 @@ final class TableSync implements AutoCloseable {
         boolean more = walk.next(slice::add);
         long[] fingerprints = carried.flows().of(slice);
         for (int i = 0; i < fingerprints.length; i++) {
+            carried.flows().prefetch(fingerprints, i);
             carried.put(slice.get(i), fingerprints[i]);
         }
         for (OutgoingStream peer : peers) {

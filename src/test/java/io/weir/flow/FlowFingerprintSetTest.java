@@ -57,6 +57,39 @@ class FlowFingerprintSetTest {
         });
     }
 
+    @Test
+    void a_flag_stays_with_its_flow_until_the_flow_is_replaced_or_removed() {
+        Seed.times(20, random -> {
+            FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
+            Set<Long> flagged = new HashSet<>();
+            for (int i = 0; i < 20_000; i++) {
+                long flow = flows.of(Flows.numbered(random.nextInt(4_000)));
+                int action = random.nextInt(4);
+                if (action == 0) {
+                    flows.flag(flow);
+                    if (flows.contains(flow)) {
+                        flagged.add(flow);
+                    }
+                    continue;
+                }
+                flagged.remove(flow);
+                if (action == 1 || i > 10_000) { // the table first grows, and then shrinks
+                    flows.remove(flow);
+                } else {
+                    flows.put(flow);
+                }
+            }
+            BitSet expected = new BitSet();
+            flagged.forEach(flow -> expected.set(FlowFingerprint.bucket(flow)));
+
+            assertThat(flows.unflag(OwnFlowIndex.ALL.get(0, 500))).isEqualTo(expected.get(0, 500));
+            expected.clear(0, 500);
+            assertThat(flows.hasFlagged()).isTrue();
+            assertThat(flows.unflag(OwnFlowIndex.ALL)).isEqualTo(expected);
+            assertThat(flows.hasFlagged()).isFalse();
+        });
+    }
+
     private static void assertSame(FlowFingerprintSet flows, Iterable<Long> expected) {
         FlowFingerprintSet fresh = new FlowFingerprintSet(SECRET);
         expected.forEach(fresh::put);
