@@ -63,7 +63,8 @@ final class Swim implements AutoCloseable {
     }
 
     Swim(ClusterConfig config, Gossip gossip, Listener listener) {
-        this.leaveTimeout = gossip.interval().multipliedBy(LEAVE_ROUNDS);
+        // Duration.multipliedBy would initialize BigDecimal, which delays the start by about 25 ms.
+        this.leaveTimeout = Duration.ofMillis(gossip.interval().toMillis() * LEAVE_ROUNDS);
         this.cluster = new ClusterImpl(config).handler(_ -> {
             ready = true;
             return new Handler(listener);

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.server.Server;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,9 +63,10 @@ public final class AdminServer implements AutoCloseable {
         return admin;
     }
 
-    /** Initializes the Javalin and Jackson classes in advance, which saves most of the time of {@link #start}. */
+    /** Initializes the Javalin, Jetty and Jackson classes in advance, which saves most of the time of {@link #start}. */
     public static void loadClasses() {
-        Javalin.create();
+        Javalin.create(Dashboard::addRoutes);
+        new Server().destroy();
         ApiJson.bytes(Map.of());
     }
 
