@@ -8,9 +8,9 @@
 #   target/commands.jsa           the class archive for all other commands
 
 # shellcheck source=src/launcher/bpf.sh
-. "$(dirname "${BASH_SOURCE[0]}")/bpf.sh"
+. "${BASH_SOURCE[0]%/*}/bpf.sh"
 # shellcheck source=src/launcher/archive.sh
-. "$(dirname "${BASH_SOURCE[0]}")/archive.sh"
+. "${BASH_SOURCE[0]%/*}/archive.sh"
 
 # Prints the class path. It uses copies of the libraries, because other users cannot read the Maven repository in the builder's home.
 runtime_class_path() {

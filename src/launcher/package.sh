@@ -7,8 +7,8 @@
 # writes one file to target/. It gets the tree's dependencies from needed_glibc and needed_libraries in elf.sh.
 
 # shellcheck source=src/launcher/tree.sh
-. "$(dirname "${BASH_SOURCE[0]}")/tree.sh"
-for format_script in "$(dirname "${BASH_SOURCE[0]}")"/formats/*.sh; do
+. "${BASH_SOURCE[0]%/*}/tree.sh"
+for format_script in "${BASH_SOURCE[0]%/*}"/formats/*.sh; do
     # shellcheck source=/dev/null # the linter checks each of these files by itself
     . "$format_script"
 done

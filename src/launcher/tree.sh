@@ -6,11 +6,11 @@
 #   target/tree/ARCHITECTURE      the tree. The directories beside it hold its parts, which are reused until their inputs change
 
 # shellcheck source=src/launcher/debian.sh
-. "$(dirname "${BASH_SOURCE[0]}")/debian.sh"
+. "${BASH_SOURCE[0]%/*}/debian.sh"
 # shellcheck source=src/launcher/elf.sh
-. "$(dirname "${BASH_SOURCE[0]}")/elf.sh"
+. "${BASH_SOURCE[0]%/*}/elf.sh"
 # shellcheck source=src/launcher/runtime.sh
-. "$(dirname "${BASH_SOURCE[0]}")/runtime.sh"
+. "${BASH_SOURCE[0]%/*}/runtime.sh"
 
 # Debian 12's build of libbpf, which needs only glibc 2.28 on both architectures. Newer builds need a newer glibc.
 LIBBPF_SUITE=bookworm
