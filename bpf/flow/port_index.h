@@ -141,13 +141,16 @@ static __always_inline struct flow *slot_holder(struct port_slot slot)
 	return flow && !is_in(STATE(FLOW_NONE) | REPLACED, flow->state) && flow->source_port == slot.port ? flow : NULL;
 }
 
-/* Returns all ones if the slot has this port, and otherwise 0. */
-static __always_inline __s32 same_port_mask(const struct port_slot *slot, __be16 port)
+/*
+ * Returns all ones if the slot has this port, and otherwise 0. Do not use a signed shift here. The verifier of Linux
+ * 6.12 would then know that only these two results are possible, and would follow both of them for every slot.
+ */
+static __always_inline __u32 same_port_mask(const struct port_slot *slot, __be16 port)
 {
-	__s32 is_same = ((__s32)(READ_ONCE(slot->port) ^ port) - 1) >> 31;
+	__u64 difference = READ_ONCE(slot->port) ^ port;
 
-	barrier_var(is_same); /* keeps the compiler from turning the mask into a branch */
-	return is_same;
+	barrier_var(difference); /* keeps the compiler from turning the mask into a branch */
+	return (difference - 1) >> 32;
 }
 
 /*
