@@ -47,7 +47,7 @@ public record Diagnosis(
     private String meaning(FailedConnection failed, String sourceHint) {
         return failed.reason()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)
-                .filter(reason -> !reason.equals(Explainer.NO_TARGET))
+                .filter(reason -> !reason.equals(ReasonCodes.NO_TARGET))
                 .map(Explainer.REFUSALS::get)
                 .orElseGet(() -> meaning(failed.failure(), failed.proxy(), sourceHint));
     }

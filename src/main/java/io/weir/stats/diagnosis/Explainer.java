@@ -39,41 +39,38 @@ import java.util.function.Function;
  */
 final class Explainer {
 
-    // Reason codes are strings here, because this package may not use the data path's Reason enum. ReasonCodesTest
-    // checks these constants and the two collections below against that enum.
-    static final String DENIED = "denied";
-    static final String NO_TARGET = "no_target";
-    static final String LOCAL_TARGET = "local_target";
-    static final String NO_NEIGHBOUR = "no_neighbour";
-
     static final Map<String, String> REFUSALS = Map.ofEntries(
             Map.entry(
-                    "not_service",
+                    ReasonCodes.NOT_SERVICE,
                     "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen"),
-            Map.entry(DENIED, "the client is denied, and gets no reply"),
-            Map.entry(NO_TARGET, "no target of the group takes new connections"),
+            Map.entry(ReasonCodes.DENIED, "the client is denied, and gets no reply"),
+            Map.entry(ReasonCodes.NO_TARGET, "no target of the group takes new connections"),
             Map.entry(
-                    "no_target_of_family",
+                    ReasonCodes.NO_TARGET_OF_FAMILY,
                     "the group has no target of the client's address family; add one, or set :mode :full-nat and :cross-family true"),
             Map.entry(
-                    "own_client",
+                    ReasonCodes.OWN_CLIENT,
                     "no target can reply to this client, because the client is the only target or has a loopback address; set :hairpin true or :mode :full-nat"),
             Map.entry(
-                    "hello_rejected",
+                    ReasonCodes.HELLO_REJECTED,
                     "a client without a server name is reset because of :when-no-name; use --sni NAME to explain a client that sends one"),
             Map.entry(
-                    "reply_taken",
+                    ReasonCodes.REPLY_TAKEN,
                     "the client's port has a connection to the same target through another listener; another client port would work"),
-            Map.entry("target_full", "the client's possible targets have reached :max-connections"),
-            Map.entry("source_limited", "the client has exceeded :rate-limits :per-source"),
-            Map.entry("target_limited", "the target has exceeded :rate-limits :per-backend"),
-            Map.entry("no_source_port", Failure.NO_PORT.meaning()),
-            Map.entry("unroutable", "this host has no route to the target, or no address of its own on that route"),
-            Map.entry("no_route", "this host has no route to the target"),
-            Map.entry("link_unreachable", "the interface of the link-local target is gone"),
-            Map.entry("forwarding_off", "forwarding is switched off on the client's interface; see 'weir doctor'"));
+            Map.entry(ReasonCodes.TARGET_FULL, "the client's possible targets have reached :max-connections"),
+            Map.entry(ReasonCodes.SOURCE_LIMITED, "the client has exceeded :rate-limits :per-source"),
+            Map.entry(ReasonCodes.TARGET_LIMITED, "the target has exceeded :rate-limits :per-backend"),
+            Map.entry(ReasonCodes.NO_SOURCE_PORT, Failure.NO_PORT.meaning()),
+            Map.entry(
+                    ReasonCodes.UNROUTABLE,
+                    "this host has no route to the target, or no address of its own on that route"),
+            Map.entry(ReasonCodes.NO_ROUTE, "this host has no route to the target"),
+            Map.entry(ReasonCodes.LINK_UNREACHABLE, "the interface of the link-local target is gone"),
+            Map.entry(
+                    ReasonCodes.FORWARDING_OFF,
+                    "forwarding is switched off on the client's interface; see 'weir doctor'"));
 
-    static final Set<String> REFUSALS_FOR_ALL_TARGETS = Set.of("source_limited", "hello_rejected");
+    static final Set<String> REFUSALS_FOR_ALL_TARGETS = Set.of(ReasonCodes.SOURCE_LIMITED, ReasonCodes.HELLO_REJECTED);
 
     private final Snapshot snapshot;
     private final Question question;
@@ -196,7 +193,7 @@ final class Explainer {
 
     private void choice(ProxyStatus status) {
         rule(status.proxy()).ifPresent(text -> step("rule", text));
-        if (prediction.reason().equals(Optional.of(DENIED))) {
+        if (prediction.reason().equals(Optional.of(ReasonCodes.DENIED))) {
             return;
         }
         Optional<SniRouteStatus> named = status.sniRoutes().stream()
@@ -247,7 +244,7 @@ final class Explainer {
     private Optional<String> rule(Proxy proxy) {
         Optional<Prefixes> allow = proxy.option(ProxyOption.ALLOW);
         Optional<Prefixes> deny = proxy.option(ProxyOption.DENY);
-        boolean isDenied = prediction.reason().equals(Optional.of(DENIED));
+        boolean isDenied = prediction.reason().equals(Optional.of(ReasonCodes.DENIED));
         return (isDenied ? deny : allow)
                 .flatMap(list -> longestMatch(list.all())
                         .map(prefix -> (isDenied ? ":deny " : ":allow ")
@@ -296,7 +293,7 @@ final class Explainer {
                                 + (proxy.flatMap(status -> status.proxy().directReturn())
                                                 .isPresent()
                                         ? "must have " + question.vip().address() + " to reply directly"
-                                        : prediction.reason().equals(Optional.of(LOCAL_TARGET))
+                                        : prediction.reason().equals(Optional.of(ReasonCodes.LOCAL_TARGET))
                                                 ? "runs on this host"
                                                 : "must reply through this host")));
         step(
@@ -308,7 +305,7 @@ final class Explainer {
                         + prediction
                                 .reason()
                                 .filter(reason -> !REFUSALS.containsKey(reason))
-                                .map(reason -> reason.equals(NO_NEIGHBOUR)
+                                .map(reason -> reason.equals(ReasonCodes.NO_NEIGHBOUR)
                                         ? "; its MAC address is not known yet, or it does not answer ARP"
                                         : "; " + reason)
                                 .orElse(""));

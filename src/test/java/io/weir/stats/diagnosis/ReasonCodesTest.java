@@ -8,10 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * {@link Explainer} is not allowed to depend on {@link Reason}, so it has the reason codes as strings. The compiler
- * cannot detect a misspelled or renamed code in those strings.
- */
+/** The generated {@link ReasonCodes} must be spelled as {@link Reason#text} spells them. */
 class ReasonCodesTest {
 
     @Test
@@ -19,7 +16,7 @@ class ReasonCodesTest {
         List<String> codes = Stream.of(Reason.values()).map(Reason::text).toList();
 
         assertThat(codes)
-                .contains(Explainer.DENIED, Explainer.NO_TARGET, Explainer.LOCAL_TARGET, Explainer.NO_NEIGHBOUR)
+                .contains(ReasonCodes.DENIED, ReasonCodes.NO_TARGET, ReasonCodes.LOCAL_TARGET, ReasonCodes.NO_NEIGHBOUR)
                 .containsAll(Explainer.REFUSALS.keySet())
                 .containsAll(Explainer.REFUSALS_FOR_ALL_TARGETS);
     }
