@@ -34,10 +34,7 @@ public final class Main {
         System.exit(exitCode);
     }
 
-    /**
-     * Whether stdout is a pipe or a socket. If it is, a write error is not a failure: it only means that the reader,
-     * such as {@code head} or {@code grep -q}, has exited early.
-     */
+    /** Whether stdout is a pipe or a socket. A write error then only means that a reader such as head has exited. */
     private static boolean isPiped() {
         try {
             int type = (int) Files.getAttribute(Path.of("/proc/self/fd/1"), "unix:mode") & S_IFMT;

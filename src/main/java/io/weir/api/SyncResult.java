@@ -35,7 +35,13 @@ public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gon
         Set<NodeId> agreed = new TreeSet<>();
         Set<NodeId> behind = new TreeSet<>();
         Set<NodeId> gone = new TreeSet<>();
-        asked.forEach(peer -> (!living.contains(peer) ? gone : isBehind.test(peer) ? behind : agreed).add(peer));
+        for (NodeId peer : asked) {
+            if (living.contains(peer)) {
+                (isBehind.test(peer) ? behind : agreed).add(peer);
+            } else {
+                gone.add(peer);
+            }
+        }
         return new SyncResult(agreed, behind, gone);
     }
 

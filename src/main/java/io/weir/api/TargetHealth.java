@@ -31,9 +31,7 @@ public record TargetHealth(
         checkedBy = Set.copyOf(checkedBy);
     }
 
-    /**
-     * Whether the target's health allows new connections. UNKNOWN counts as healthy only if the target is not checked.
-     */
+    /** Whether the target's health allows new connections. UNKNOWN counts as healthy only for an unchecked target. */
     public boolean isHealthy() {
         return forced.orElse(
                 status == HealthTrack.Status.HEALTHY || status == HealthTrack.Status.UNKNOWN && checks.isEmpty());

@@ -42,10 +42,10 @@ final class AccessLogWriter implements AutoCloseable {
     /** How long the warning about dropped log lines lasts. This is long enough for a metrics scrape to see it. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
-    private final Subscription<Sourced<Closed>> subscription;
+    private final Subscription<Sourced<Closed>> ended;
     private final RotatingFile file;
     private final Function<Sourced<Closed>, String> format;
-    private final Subscription<FailureLog.Entry> failedOnes;
+    private final Subscription<FailureLog.Entry> failedAttempts;
     private final Function<FailureLog.Entry, String> failedFormat;
     private final Duration pollInterval;
     private final Thread thread;
@@ -60,9 +60,9 @@ final class AccessLogWriter implements AutoCloseable {
     private long lastLossNanos;
 
     /** @param failures the number of failed write attempts */
-    public record Counts(long written, long lost, long failures) {}
+    record Counts(long written, long lost, long failures) {}
 
-    public static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
+    static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
         if (settings.bufferSize() > MAX_WAITING) {
             LOG.warn(
                     "access log {}: only {} lines can be buffered, not the {} of :buffer-size; {}",
@@ -84,23 +84,23 @@ final class AccessLogWriter implements AutoCloseable {
 
     /** The writer checks at least every {@code pollInterval} whether the log file was rotated. */
     AccessLogWriter(
-            Subscription<Sourced<Closed>> subscription,
+            Subscription<Sourced<Closed>> ended,
             RotatingFile file,
             Function<Sourced<Closed>, String> format,
-            Subscription<FailureLog.Entry> failedOnes,
+            Subscription<FailureLog.Entry> failedAttempts,
             Function<FailureLog.Entry, String> failedFormat,
             Duration pollInterval) {
-        this.failedOnes = failedOnes;
+        this.failedAttempts = failedAttempts;
         this.failedFormat = failedFormat;
-        this.subscription = subscription;
+        this.ended = ended;
         this.file = file;
         this.format = format;
         this.pollInterval = pollInterval;
         this.thread = Thread.ofPlatform().daemon().name("weir-access-log").unstarted(this::write);
     }
 
-    public Counts counts() {
-        return new Counts(written, subscription.lost() + failedOnes.lost() + abandoned, failures);
+    Counts counts() {
+        return new Counts(written, ended.lost() + failedAttempts.lost() + abandoned, failures);
     }
 
     AccessLogLoss loss(long nowNanos) {
@@ -108,15 +108,12 @@ final class AccessLogWriter implements AutoCloseable {
                 ? Optional.of("connections end faster than their lines are written: use a faster disk, or raise"
                         + " :buffer-size")
                 : Optional.empty();
-        return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(why -> file.path() + ": " + why));
+        return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(cause -> file.path() + ": " + cause));
     }
 
-    /**
-     * Whether log lines were dropped recently. This method checks the count of dropped lines itself, because the
-     * writer's thread may be blocked by an unresponsive disk.
-     */
+    /** Also called outside the writer's thread, because an unresponsive disk may block that thread. */
     private synchronized boolean lostRecently(long nowNanos) {
-        long lost = subscription.lost();
+        long lost = ended.lost();
         if (lost != lostBefore) {
             lostBefore = lost;
             lastLossNanos = nowNanos;
@@ -126,50 +123,50 @@ final class AccessLogWriter implements AutoCloseable {
 
     /** Clears the warning about dropped log lines. Called once the log file can be written again. */
     private synchronized void forgetLosses() {
-        lostBefore = subscription.lost();
+        lostBefore = ended.lost();
         lastLossNanos = System.nanoTime() - LOSS_REPORTED.toNanos();
     }
 
     /** Opens the file again before the next line, because a log rotation has moved the old one away. */
-    public void reopen() {
+    void reopen() {
         reopen = true;
     }
 
     private void write() {
         try {
-            open();
+            file.open(); // reports an error even before there is a line to write
+        } catch (IOException failed) {
+            recordFailure(failed);
+        }
+        try {
             do {
                 writeNext();
                 lostRecently(System.nanoTime());
             } while (!stop.await(failure.isPresent() ? RETRY_INTERVAL.toMillis() : 0, TimeUnit.MILLISECONDS));
-        } catch (InterruptedException ended) {
+        } catch (InterruptedException interrupted) {
             LOG.warn("access log {}: the writer was interrupted and has stopped", file.path());
         }
     }
 
-    /** Opens the log file when the writer starts, so that an error is reported even before there is a line to write. */
-    private void open() {
-        try {
-            file.open();
-        } catch (IOException failed) {
-            failed(failed);
-        }
-    }
-
-    void writeNext() throws InterruptedException {
+    /** Takes the next batch of lines, unless the previous one is still unwritten. Returns whether there are lines. */
+    private boolean fillPending() {
         if (pending.isEmpty()) {
             pending = take(BATCH_LINES);
         }
-        if (pending.isEmpty()) {
-            pending = subscription.next(pollInterval).map(format).stream().toList();
+        return !pending.isEmpty();
+    }
+
+    void writeNext() throws InterruptedException {
+        if (!fillPending()) {
+            pending = ended.next(pollInterval).map(format).stream().toList();
         }
         flush();
     }
 
     private List<String> take(int limit) {
         List<String> lines = new ArrayList<>(
-                failedOnes.take(limit / 2).stream().map(failedFormat).toList());
-        subscription.take(limit - lines.size()).stream().map(format).forEach(lines::add);
+                failedAttempts.take(limit / 2).stream().map(failedFormat).toList());
+        ended.take(limit - lines.size()).stream().map(format).forEach(lines::add);
         return lines;
     }
 
@@ -187,13 +184,13 @@ final class AccessLogWriter implements AutoCloseable {
             } else if (failure.isPresent()) {
                 file.open();
             }
-            recovered();
+            recordSuccess();
         } catch (IOException failed) {
-            failed(failed);
+            recordFailure(failed);
         }
     }
 
-    private void failed(IOException failed) {
+    private void recordFailure(IOException failed) {
         failures++;
         boolean first = failure.isEmpty();
         failure = Optional.of(describe(failed));
@@ -202,7 +199,7 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    private void recovered() {
+    private void recordSuccess() {
         if (failure.isPresent()) {
             forgetLosses();
             failure = Optional.empty();
@@ -225,8 +222,8 @@ final class AccessLogWriter implements AutoCloseable {
 
     @Override
     public void close() {
-        subscription.close();
-        failedOnes.close();
+        ended.close();
+        failedAttempts.close();
         stop.countDown(); // stop the writer with a latch, because an interrupt would close the file in mid-line
         // If the wait is interrupted, leave the file alone, because the writer's thread may still be using it.
         if (Interrupts.await(thread::join)) {
@@ -237,13 +234,7 @@ final class AccessLogWriter implements AutoCloseable {
 
     /** Tries once to write the remaining lines. If that fails, they are lost. */
     void finish() {
-        while (true) {
-            if (pending.isEmpty()) {
-                pending = take(BATCH_LINES);
-            }
-            if (pending.isEmpty()) {
-                return;
-            }
+        while (fillPending()) {
             flush();
             if (failure.isPresent()) {
                 abandoned += pending.size() + take(Integer.MAX_VALUE).size();
@@ -256,7 +247,7 @@ final class AccessLogWriter implements AutoCloseable {
      * Reports the lines that could not be written to the access log.
      *
      * @param lines the number of lines lost since the process started. Changing the log settings does not reset it
-     * @param reason why lines are being lost now, with the file's path and what to do. Present while the file cannot be
+     * @param reason cause lines are being lost now, with the file's path and what to do. Present while the file cannot be
      *     written, and for a minute after the buffer overflowed.
      */
     public record AccessLogLoss(long lines, Optional<String> reason) {

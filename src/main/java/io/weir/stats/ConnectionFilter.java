@@ -24,11 +24,11 @@ public record ConnectionFilter(
                 && (client.isEmpty() || client.get().contains(flow.client().address()))
                 && (proxy.isEmpty() || proxy.equals(entry.proxy()))
                 && (target.isEmpty()
-                        || entry.target().isPresent() && isAt(entry.target().get(), flow));
+                        || entry.target().isPresent()
+                                && hasTarget(entry.target().get(), flow));
     }
 
-    /** Whether the connection's target matches the filter's target. A filter without a port matches any port. */
-    private boolean isAt(Endpoint found, Flow flow) {
+    private boolean hasTarget(Endpoint found, Flow flow) {
         Endpoint wanted = target.orElseThrow();
         return wanted.hasPort()
                 ? wanted.equals(found.orPort(flow.target().port()))

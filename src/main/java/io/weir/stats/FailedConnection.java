@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.stats;
 
+import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.time.Instant;
@@ -29,14 +30,14 @@ public record FailedConnection(
     public boolean matches(ConnectionFilter filter) {
         return filter.state().isEmpty()
                 && filter.protocol().map(protocol::equals).orElse(true)
-                && filter.client()
-                        .map(prefix -> prefix.contains(client.address()))
-                        .orElse(true)
+                && (filter.client().isEmpty() || filter.client().get().contains(client.address()))
                 && (filter.proxy().isEmpty() || filter.proxy().equals(proxy))
-                && filter.target()
-                        .map(wanted -> target.filter(peer -> peer.address().equals(wanted.address())
-                                        && (!wanted.hasPort() || peer.port() == wanted.port()))
-                                .isPresent())
-                        .orElse(true);
+                && filter.target().map(this::hasTarget).orElse(true);
+    }
+
+    private boolean hasTarget(Endpoint wanted) {
+        return target.isPresent()
+                && target.get().address().equals(wanted.address())
+                && (!wanted.hasPort() || target.get().port() == wanted.port());
     }
 }

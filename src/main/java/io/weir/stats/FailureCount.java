@@ -2,34 +2,29 @@
 package io.weir.stats;
 
 import io.weir.model.Endpoint;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The number of failed connections for one proxy, target and kind of failure.
- *
- * @param target the target; empty if the connections failed before a target was chosen
- */
+/** A count of failed connections. {@code target} is empty if they failed before a target was chosen. */
 public record FailureCount(String proxy, Optional<Endpoint> target, Failure failure, long connections) {
 
     /** The counts for the proxies and targets that still exist, sorted. */
     public static List<FailureCount> of(
             DataPathCounts counts, Map<Integer, String> proxies, Map<Integer, Endpoint> targets) {
-        return counts.failures().stream()
-                .filter(one -> proxies.containsKey(one.place().proxy())
-                        && (one.place().target() == 0
-                                || targets.containsKey(one.place().target())))
-                .map(one -> new FailureCount(
-                        proxies.getOrDefault(one.place().proxy(), ""),
-                        Optional.ofNullable(targets.get(one.place().target())),
-                        one.failure(),
-                        one.connections()))
-                .sorted(Comparator.comparing(FailureCount::proxy)
-                        .thenComparing(
-                                count -> count.target().map(Endpoint::toString).orElse(""))
-                        .thenComparing(FailureCount::failure))
-                .toList();
+        List<FailureCount> known = new ArrayList<>();
+        for (DataPathCounts.Failures count : counts.failures()) {
+            String proxy = proxies.get(count.place().proxy());
+            Endpoint target = targets.get(count.place().target());
+            if (proxy != null && (target != null || count.place().target() == 0)) {
+                known.add(new FailureCount(proxy, Optional.ofNullable(target), count.failure(), count.connections()));
+            }
+        }
+        known.sort(Comparator.comparing(FailureCount::proxy)
+                .thenComparing(count -> count.target().map(Endpoint::toString).orElse(""))
+                .thenComparing(FailureCount::failure));
+        return known;
     }
 }

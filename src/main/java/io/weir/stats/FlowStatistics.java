@@ -23,10 +23,7 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, latencies::add, observer);
     }
 
-    /**
-     * Starts reading events. Events that are already queued are handled at once, so set up the proxy names and the
-     * access log before this call.
-     */
+    /** Starts reading. Queued events are handled at once, so set up the proxy names and the access log first. */
     public void start() {
         stream.start();
         failures.start();

@@ -28,10 +28,7 @@ public final class FlowStream implements AutoCloseable {
     /** The pause after a batch when flow replication is on. Replication needs each event quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /**
-     * The longest time that the reader sleeps without a wakeup. The limit is needed during an upgrade, when the old BPF
-     * programs may still run. They do not wake this reader.
-     */
+    /** The longest sleep. During an upgrade, old BPF programs may still run, and they do not wake this reader. */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;
@@ -93,9 +90,6 @@ public final class FlowStream implements AutoCloseable {
         return ends.subscribe(capacity);
     }
 
-    /**
-     * Subscribes to probe requests. Each one asks user space to send TCP probes to a connection's client and target.
-     */
     public Subscription<ProbeRequest> subscribeToProbes(int capacity) {
         return probes.subscribe(capacity);
     }
@@ -145,16 +139,10 @@ public final class FlowStream implements AutoCloseable {
                 names.target(event.target()),
                 event.splice());
         switch (event.what()) {
-            case RawEvent.Opening opening ->
-                deliver(
-                        new FlowEvent.Opened(
-                                written, connection, opening.handshake(), opening.promoted(), opening.age()),
-                        event);
-            case RawEvent.End end ->
-                deliver(
-                        new FlowEvent.Closed(
-                                written.minus(end.idle()), connection, end.duration(), end.totals(), end.ending()),
-                        event);
+            case RawEvent.Opening(var handshake, var promoted, var age) ->
+                deliver(new FlowEvent.Opened(written, connection, handshake, promoted, age), event);
+            case RawEvent.End(var duration, var idle, var totals, var ending, var _) ->
+                deliver(new Closed(written.minus(idle), connection, duration, totals, ending), event);
             case RawEvent.FlagsChanged change -> observer.flagsChanged(connection, event, change);
             case RawEvent.ProbeDue due ->
                 probes.tell(new ProbeRequest(

@@ -9,10 +9,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class Histogram {
 
     private final List<Duration> bounds;
-    /**
-     * One counter per bucket, then a counter for the values above the last bound. The final element is the sum of all
-     * values, in nanoseconds.
-     */
+    /** One counter per bucket, one for the values above the last bound, and the sum of all values in nanoseconds. */
     private final AtomicLongArray counts;
 
     /** @param bounds the inclusive upper bounds of the buckets, in ascending order */
@@ -41,9 +38,7 @@ public final class Histogram {
             below += counts.getAcquire(i);
             buckets.add(new Distribution.Bucket(bounds.get(i), below));
         }
-        return new Distribution(
-                buckets,
-                below + counts.getAcquire(bounds.size()),
-                Duration.ofNanos(counts.getAcquire(bounds.size() + 1)));
+        long count = below + counts.getAcquire(bounds.size());
+        return new Distribution(buckets, count, Duration.ofNanos(counts.getAcquire(bounds.size() + 1)));
     }
 }

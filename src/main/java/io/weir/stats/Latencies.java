@@ -30,7 +30,10 @@ public final class Latencies {
 
     private final Map<Endpoint, TargetHistograms> targets = new ConcurrentHashMap<>();
 
-    private record TargetHistograms(Histogram handshake, Histogram duration) {}
+    private static final class TargetHistograms {
+        final Histogram handshake = new Histogram(HANDSHAKE_BOUNDS);
+        final Histogram duration = new Histogram(DURATION_BOUNDS);
+    }
 
     /**
      * @param handshake the time from the client's SYN to the target's reply, measured on this host
@@ -43,32 +46,26 @@ public final class Latencies {
         event.connection().target().ifPresent(target -> {
             switch (event) {
                 case Opened opened ->
-                    opened.handshake().ifPresent(time -> of(target).handshake().add(time));
-                case Closed closed -> of(target).duration().add(closed.duration());
+                    opened.handshake().ifPresent(time -> of(target).handshake.add(time));
+                case Closed closed -> of(target).duration.add(closed.duration());
             }
         });
     }
 
     private TargetHistograms of(Endpoint target) {
-        return targets.computeIfAbsent(
-                target,
-                unknown -> new TargetHistograms(new Histogram(HANDSHAKE_BOUNDS), new Histogram(DURATION_BOUNDS)));
+        return targets.computeIfAbsent(target, _ -> new TargetHistograms());
     }
 
     public Map<Endpoint, TargetLatencies> all() {
         Map<Endpoint, TargetLatencies> all = new TreeMap<>();
-        targets.forEach((target, histograms) -> all.put(
-                target,
-                new TargetLatencies(
-                        histograms.handshake().distribution(),
-                        histograms.duration().distribution())));
+        targets.forEach((target, times) ->
+                all.put(target, new TargetLatencies(times.handshake.distribution(), times.duration.distribution())));
         return all;
     }
 
     public Map<Endpoint, Distribution> handshakes() {
         Map<Endpoint, Distribution> all = new TreeMap<>();
-        targets.forEach(
-                (target, histograms) -> all.put(target, histograms.handshake().distribution()));
+        targets.forEach((target, times) -> all.put(target, times.handshake.distribution()));
         return all;
     }
 

@@ -30,27 +30,21 @@ final class LogFormat {
 
     /** @param zone the time zone for the common log format; JSON uses UTC */
     static Function<Sourced<Closed>, String> of(AccessLog.Format format, ZoneId zone) {
-        return switch (format) {
-            case JSON -> LogFormat::json;
-            case CLF -> closed -> commonLog(closed, zone);
-        };
+        return closed -> format(Line.of(closed), format, zone);
     }
 
     /** Formats a failed connection with the same fields as a closed connection, so one log parser can read both. */
     static Function<FailureLog.Entry, String> ofFailures(AccessLog.Format format, ZoneId zone) {
-        return entry -> {
-            Line line = switch (entry) {
-                case FailureLog.Failed(FailedConnection failed) -> Line.of(failed);
-                case FailureLog.Omitted(Instant time, long connections) ->
-                    new Line(
-                            time,
-                            Optional.empty(),
-                            "omitted",
-                            NO_TRAFFIC,
-                            Duration.ZERO,
-                            Optional.of(Map.entry("connections", connections)));
-            };
-            return format == AccessLog.Format.JSON ? json(line) : commonLog(line, zone);
+        return entry -> switch (entry) {
+            case FailureLog.Failed failed -> format(Line.of(failed.connection()), format, zone);
+            case FailureLog.Omitted omitted -> format(Line.of(omitted), format, zone);
+        };
+    }
+
+    private static String format(Line line, AccessLog.Format format, ZoneId zone) {
+        return switch (format) {
+            case JSON -> json(line);
+            case CLF -> commonLog(line, zone);
         };
     }
 
@@ -62,6 +56,11 @@ final class LogFormat {
             Flow.Totals totals,
             Duration duration,
             Optional<Map.Entry<String, Object>> last) {
+
+        static Line of(FailureLog.Omitted omitted) {
+            Map.Entry<String, Object> count = Map.entry("connections", omitted.connections());
+            return new Line(omitted.time(), Optional.empty(), "omitted", NO_TRAFFIC, Duration.ZERO, Optional.of(count));
+        }
 
         static Line of(FailedConnection failed) {
             Optional<Endpoint> target =
@@ -99,10 +98,6 @@ final class LogFormat {
     }
 
     /** Formats a log line as a JSON object, with an RFC 3339 timestamp. */
-    static String json(Sourced<Closed> sourced) {
-        return json(Line.of(sourced));
-    }
-
     private static String json(Line line) {
         Flow.Totals totals = line.totals();
         return "{\"time\":" + quoted(line.time().truncatedTo(ChronoUnit.MILLIS).toString())
@@ -133,10 +128,6 @@ final class LogFormat {
      * The common log format, {@code client - proxy [time] "PROTOCOL vip target" ending bytes-to-client}, followed by
      * {@code bytes-to-target packets-to-target packets-to-client duration-ms} and the translated source, if any.
      */
-    static String commonLog(Sourced<Closed> sourced, ZoneId zone) {
-        return commonLog(Line.of(sourced), zone);
-    }
-
     private static String commonLog(Line line, ZoneId zone) {
         Flow.Totals totals = line.totals();
         return line.part(connection -> connection.client().address()).orElse("-") + " - "

@@ -26,11 +26,7 @@ public record RawEvent(
 
     public sealed interface Change {}
 
-    /**
-     * @param handshake the time from the client's SYN to the target's answer, if it is known
-     * @param promoted whether the connection was taken over from a peer
-     * @param age the time since the connection was established, on this node or on a peer
-     */
+    /** See {@link FlowEvent.Opened} for the components. */
     public record Opening(Optional<Duration> handshake, boolean promoted, Duration age) implements Change {}
 
     /**
@@ -50,12 +46,6 @@ public record RawEvent(
      */
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
-    /**
-     * The data path asks the node to send TCP probes to the connection's client and target. Normally, the probes check
-     * whether the connection is still open.
-     *
-     * @param isDeleted whether this node has ended the connection. If so, the purpose of the probes is to reset
-     *     the client and the target
-     */
+    /** A request to probe whether a TCP connection is still open, or to reset both ends if {@code isDeleted}. */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

@@ -25,7 +25,7 @@ final class RotatingFile implements AutoCloseable {
     private final Path path;
     private final long maxBytes;
     private final int maxFiles;
-    private Optional<Open> open = Optional.empty();
+    private Optional<Open> current = Optional.empty();
 
     /**
      * @param file the log file's real path. The configured path may be a symbolic link to another location.
@@ -47,22 +47,13 @@ final class RotatingFile implements AutoCloseable {
         return path;
     }
 
-    /** Creates or opens the file without writing to it. Throws if the file is not writable. */
-    void open() throws IOException {
-        channel();
-    }
-
-    /**
-     * Appends complete lines: all of them or none.
-     *
-     * @throws IOException if they could not be written; the next call opens the file again
-     */
+    /** Appends complete lines: all of them or none. After a failure, the next call opens the file again. */
     void append(byte[] lines) throws IOException {
-        FileChannel channel = channel();
+        FileChannel channel = open();
         long size = channel.size();
         if (size > 0 && size + lines.length > maxBytes) {
-            rotate(open.orElseThrow().file());
-            channel = channel();
+            rotate(current.orElseThrow().file());
+            channel = open();
             size = channel.size();
         }
         try {
@@ -80,25 +71,26 @@ final class RotatingFile implements AutoCloseable {
 
     /** Closes the file if another process has moved or removed it. The next {@link #append} creates a new one. */
     void closeIfReplaced() throws IOException {
-        if (open.isPresent() && !open.get().identity().equals(identity().orElse(path))) {
+        if (current.isPresent() && !current.get().identity().equals(identity())) {
             close();
         }
     }
 
-    private FileChannel channel() throws IOException {
-        if (open.isEmpty()) {
+    /** Creates or opens the file, unless it is open already. Throws if the file is not writable. */
+    FileChannel open() throws IOException {
+        if (current.isEmpty()) {
             // The file is not opened with O_APPEND, because some file systems then refuse to truncate it.
             OwnFiles.Opened opened = OwnFiles.open(path, OwnFiles.FOR_GROUP);
             FileChannel channel = opened.channel();
             try {
                 endWithWholeLine(channel);
-                open = Optional.of(new Open(channel, opened.file(), identity().orElse(path)));
+                current = Optional.of(new Open(channel, opened.file(), identity()));
             } catch (IOException failed) {
                 channel.close();
                 throw failed;
             }
         }
-        return open.get().channel();
+        return current.get().channel();
     }
 
     /** Removes an incomplete last line, which a killed process may have left. */
@@ -120,29 +112,24 @@ final class RotatingFile implements AutoCloseable {
 
     private void rotate(Path file) throws IOException {
         close();
-        if (maxFiles == 1) {
-            OwnFiles.renew(file, Optional.empty(), OwnFiles.FOR_GROUP);
-            return;
-        }
         for (int age = maxFiles - 2; age > 0; age--) {
             if (Files.exists(numbered(file, age), LinkOption.NOFOLLOW_LINKS)) {
                 Files.move(numbered(file, age), numbered(file, age + 1), StandardCopyOption.REPLACE_EXISTING);
             }
         }
-        OwnFiles.renew(file, Optional.of(numbered(file, 1)), OwnFiles.FOR_GROUP);
+        OwnFiles.renew(file, maxFiles == 1 ? Optional.empty() : Optional.of(numbered(file, 1)), OwnFiles.FOR_GROUP);
     }
 
     private static Path numbered(Path file, int age) {
         return file.resolveSibling(file.getFileName() + "." + age);
     }
 
-    /** The device and inode of the file that is now at the log's path; empty if there is none. */
-    private Optional<Object> identity() throws IOException {
+    /** The device and inode of the file that is now at the log's path, or the path itself if there is no file. */
+    private Object identity() throws IOException {
         try {
-            return Optional.of(
-                    Files.readAttributes(path, BasicFileAttributes.class).fileKey());
+            return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
         } catch (NoSuchFileException gone) {
-            return Optional.empty();
+            return path;
         }
     }
 
@@ -156,13 +143,13 @@ final class RotatingFile implements AutoCloseable {
 
     @Override
     public void close() {
-        if (open.isPresent()) {
+        if (current.isPresent()) {
             try {
-                open.get().channel().close();
+                current.get().channel().close();
             } catch (IOException failed) {
                 // Ignore the error, because all lines are already written.
             }
-            open = Optional.empty();
+            current = Optional.empty();
         }
     }
 }

@@ -20,10 +20,8 @@ public interface TrackedFlows {
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 
     /**
-     * Visits the flows, in no order. Flows that start or end in the meantime may be missed, and a flow may be visited
-     * twice.
-     *
-     * @param visitor returns whether to continue
+     * Visits the flows, in no order, until the visitor returns false. Flows that start or end in the meantime may be
+     * missed, and a flow may be visited twice.
      */
     void walk(Predicate<TrackedFlow> visitor);
 

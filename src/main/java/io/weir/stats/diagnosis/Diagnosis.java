@@ -21,11 +21,11 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** Helps an operator find out why a client cannot connect. */
 public record Diagnosis(
@@ -57,12 +57,7 @@ public record Diagnosis(
         return meaning(failure, proxy, SEE_EXPLAIN);
     }
 
-    /**
-     * Describes a kind of failure.
-     *
-     * @param sourceHint tells the user where to look up Weir's source address. It is appended to the message only in
-     *     full NAT mode
-     */
+    /** @param sourceHint where to look up Weir's source address; appended to the message in full NAT mode */
     private String meaning(Failure failure, Optional<String> proxy, String sourceHint) {
         if (failure != Failure.UNANSWERED) {
             return failure.meaning();
@@ -89,19 +84,15 @@ public record Diagnosis(
                 Optional.of(Cidr.of(question.client())),
                 Optional.of(question.protocol()),
                 Optional.empty());
-        return failures.latest(filter, 100).stream()
-                .filter(failed ->
-                        failed.vip().equals(question.vip()) && failed.time().isAfter(since))
-                .collect(Collectors.groupingBy(
-                        failed -> failed.failure().text()
-                                + failed.target().map(target -> " at " + target).orElse("") + ": "
-                                + meaning(failed, ""),
-                        LinkedHashMap::new,
-                        Collectors.counting()))
-                .entrySet()
-                .stream()
-                .map(group ->
-                        Plural.of(group.getValue(), "connection", "connections") + " of this client " + group.getKey())
+        Map<String, Long> counted = new LinkedHashMap<>();
+        for (FailedConnection failed : failures.latest(filter, 100)) {
+            if (failed.vip().equals(question.vip()) && failed.time().isAfter(since)) {
+                String target = failed.target().map(peer -> " at " + peer).orElse("");
+                counted.merge(failed.failure().text() + target + ": " + meaning(failed, ""), 1L, Long::sum);
+            }
+        }
+        return counted.entrySet().stream()
+                .map(group -> Plural.of(group.getValue(), "connection") + " of this client " + group.getKey())
                 .toList();
     }
 
@@ -130,12 +121,11 @@ public record Diagnosis(
                     "the data path is attached to no interface, so no client is served; see 'weir status'");
         }
         HookStatus hook = hooks.getFirst();
-        String arrival = "by " + hook.interfaceName()
-                + (hook.index() == routeInterface
-                        ? ""
-                        : " (uncertain: this host has no route to the client, or the route uses an interface that Weir is not attached to)");
-        if (hook.index() == routeInterface
-                && hook.interfaceName().equals("lo")
+        String arrival = "by " + hook.interfaceName();
+        if (hook.index() != routeInterface) {
+            arrival +=
+                    " (uncertain: this host has no route to the client, or the route uses an interface that Weir is not attached to)";
+        } else if (hook.interfaceName().equals("lo")
                 && inspection.interfaceTo(question.vip().address()).orElse(0) != routeInterface) {
             arrival += " (only if this host has the destination address; at present it does not)";
         }

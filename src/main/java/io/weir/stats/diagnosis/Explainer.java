@@ -8,6 +8,7 @@ import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Cidr;
+import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
@@ -20,8 +21,12 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SourceNetworks;
+import io.weir.model.SourceRoute.Source;
 import io.weir.model.TargetSource;
 import io.weir.stats.Failure;
+import io.weir.stats.diagnosis.Explanation.Share;
+import io.weir.stats.diagnosis.Prediction.Choice;
+import io.weir.stats.diagnosis.Prediction.Recorded;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,10 +38,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/**
- * Describes in words how the data path would handle a connection, using the names and rules of the configuration. The
- * prediction comes from the data path; this class only formats it.
- */
+/** Puts the data path's prediction for a connection into words, with the names and rules of the configuration. */
 final class Explainer {
 
     static final Map<String, String> REFUSALS = Map.ofEntries(
@@ -75,6 +77,7 @@ final class Explainer {
     private final Snapshot snapshot;
     private final Question question;
     private final Prediction prediction;
+    private final String reason; // empty if the data path gives none
     private final BiFunction<GroupName, Endpoint, Optional<String>> steering;
     private final List<Explanation.Step> steps = new ArrayList<>();
 
@@ -86,114 +89,103 @@ final class Explainer {
         this.snapshot = snapshot;
         this.question = question;
         this.prediction = prediction;
+        this.reason = prediction.reason().orElse("");
         this.steering = steering;
     }
 
     Explanation explanation(String arrival, Function<NodeId, String> nameOf, List<String> failures) {
-        Optional<ProxyStatus> proxy =
+        Optional<ProxyStatus> status =
                 prediction.proxy().map(snapshot.proxyNames()::get).flatMap(snapshot::proxy);
-        Optional<String> node =
-                prediction.record().flatMap(Prediction.Recorded::owner).map(nameOf);
-        List<Explanation.Share> shares = shares();
+        Optional<Proxy> proxy = status.map(ProxyStatus::proxy);
+        Optional<String> node = prediction.record().flatMap(Recorded::owner).map(nameOf);
+        Optional<String> target = prediction.target().map(Flow.Peer::toString);
+        List<Share> shares = shares();
         step("arrives", arrival);
-        proxy.ifPresent(status -> step(
-                "listener",
-                status.proxy().name() + ", :mode :"
-                        + status.proxy()
-                                .option(ProxyOption.MODE)
-                                .name()
-                                .toLowerCase(Locale.ROOT)
-                                .replace('_', '-')));
-        prediction.record().ifPresent(record -> record(record, node));
-        proxy.filter(_ -> prediction.choice() != Prediction.Choice.RECORD).ifPresent(this::choice);
-        Optional<String> target = prediction
-                .target()
-                .filter(_ -> !isRefused() && shares.size() < 2)
-                .map(Flow.Peer::toString);
+        proxy.ifPresent(this::addListener);
+        prediction.record().ifPresent(record -> addRecord(record, node));
+        status.filter(_ -> prediction.choice() != Choice.RECORD).ifPresent(this::addRoute);
         if (isRefused()) {
-            String reason = prediction.reason().orElse("");
-            prediction.target().ifPresent(chosen -> step("target", chosen.toString()));
+            target.ifPresent(chosen -> step("target", chosen));
             step("refused", reason + ": " + REFUSALS.getOrDefault(reason, "see /usr/share/doc/weir/docs/reasons.md"));
         } else {
-            addPath(shares, proxy);
-            proxy.map(ProxyStatus::proxy).ifPresent(this::addLaterEvents);
+            addTarget(target.orElse(""), shares, proxy);
+            step("source", "the target sees " + describeSource(proxy));
+            addNextHop(target.orElse(""));
+            proxy.ifPresent(this::addLaterEvents);
         }
         failures.forEach(text -> step("lately", text));
         return new Explanation(
-                proxy.map(status -> status.proxy().name()),
-                target,
+                proxy.map(Proxy::name),
+                target.filter(_ -> !isRefused() && shares.size() < 2),
                 prediction.reason().filter(_ -> isRefused()),
                 shares,
                 prediction.source().map(Explainer::text),
                 prediction.hop().map(hop -> hop.address().toString()),
                 prediction.hop().map(Prediction.Hop::interfaceName),
-                prediction.record().map(Prediction.Recorded::state),
+                prediction.record().map(Recorded::state),
                 node,
                 List.copyOf(steps));
     }
 
     /**
-     * Whether the connection would certainly be refused. If the user gave no client port, the connection might go to
-     * any of several targets. The result is then true only if the reason for the refusal applies to every target. The
-     * client's rate limit is such a reason.
+     * Whether the connection would certainly be refused. Without a client port, it might go to any of several targets,
+     * so the reason must apply to all of them, as the client's rate limit does.
      */
     private boolean isRefused() {
-        boolean isOneOfSeveral = prediction.slots().size() > 1
-                && prediction.choice() != Prediction.Choice.CLIENT
-                && prediction.choice() != Prediction.Choice.STORED;
-        return prediction.isRefused()
-                && (!isOneOfSeveral
-                        || prediction
-                                .reason()
-                                .filter(REFUSALS_FOR_ALL_TARGETS::contains)
-                                .isPresent());
+        boolean isOneOfSeveral = prediction.slots().size() > 1 && !isChosenByClient();
+        return prediction.isRefused() && (!isOneOfSeveral || REFUSALS_FOR_ALL_TARGETS.contains(reason));
+    }
+
+    private boolean isChosenByClient() {
+        return prediction.choice() == Choice.CLIENT || prediction.choice() == Choice.STORED;
     }
 
     private void step(String name, String text) {
         steps.add(new Explanation.Step(name, text));
     }
 
-    private String place(Endpoint target) {
+    private String withPort(Endpoint target) {
         return target.orPort(question.vip().port()).toString();
     }
 
-    private List<Explanation.Share> shares() {
+    private List<Share> shares() {
         if (question.clientPort().isPresent() || isRefused()) {
             return List.of();
         }
-        if (prediction.choice() == Prediction.Choice.CLIENT || prediction.choice() == Prediction.Choice.STORED) {
-            return prediction.target().map(target -> new Explanation.Share(target.toString(), 100)).stream()
+        if (isChosenByClient()) {
+            return prediction.target().map(target -> new Share(target.toString(), 100)).stream()
                     .toList();
         }
-        double all =
-                prediction.slots().values().stream().mapToInt(Integer::intValue).sum();
-        List<Explanation.Share> shares = new ArrayList<>();
-        prediction
-                .slots()
-                .forEach((index, slots) -> Optional.ofNullable(
-                                snapshot.targets().get(index))
-                        .ifPresent(target -> shares.add(
-                                new Explanation.Share(place(target), Math.round(1000 * slots / all) / 10.0))));
-        return shares.stream()
-                .sorted(Comparator.comparing(Explanation.Share::target))
-                .toList();
+        double all = prediction.slots().values().stream().reduce(0, Integer::sum);
+        List<Share> shares = new ArrayList<>();
+        prediction.slots().forEach((index, slots) -> {
+            Endpoint target = snapshot.targets().get(index);
+            if (target != null) {
+                shares.add(new Share(withPort(target), Math.round(1000 * slots / all) / 10.0));
+            }
+        });
+        return shares.stream().sorted(Comparator.comparing(Share::target)).toList();
     }
 
-    private void record(Prediction.Recorded record, Optional<String> node) {
+    private void addListener(Proxy proxy) {
+        String mode = proxy.option(ProxyOption.MODE).name();
         step(
-                "record",
-                node.map(peer -> peer + " carries it, and this node has a replica")
-                                .orElse(record.state() + " on this node")
-                        + "; it began " + record.age().toSeconds() + " s ago"
-                        + (node.isEmpty()
-                                ? ", and its last packet came " + record.idle().toSeconds() + " s ago"
-                                : "")
-                        + (record.isClosed() ? ". What follows is for the next connection from this port" : ""));
+                "listener",
+                proxy.name() + ", :mode :" + mode.toLowerCase(Locale.ROOT).replace('_', '-'));
     }
 
-    private void choice(ProxyStatus status) {
-        rule(status.proxy()).ifPresent(text -> step("rule", text));
-        if (prediction.reason().equals(Optional.of(ReasonCodes.DENIED))) {
+    private void addRecord(Recorded record, Optional<String> owner) {
+        String age = "; it began " + record.age().toSeconds() + " s ago";
+        String idle = ", and its last packet came " + record.idle().toSeconds() + " s ago";
+        String text = owner.map(peer -> peer + " carries it, and this node has a replica" + age)
+                .orElse(record.state() + " on this node" + age + idle);
+        step("record", text + (record.isClosed() ? ". What follows is for the next connection from this port" : ""));
+    }
+
+    private void addRoute(ProxyStatus status) {
+        boolean isDenied = reason.equals(ReasonCodes.DENIED);
+        addAccessRule(status.proxy(), isDenied);
+        if (isDenied) {
             return;
         }
         Optional<SniRouteStatus> named = status.sniRoutes().stream()
@@ -204,35 +196,32 @@ final class Explainer {
                 .filter(route -> longestMatch(route.prefixes()).isPresent())
                 .max(Comparator.comparingInt(
                         route -> longestMatch(route.prefixes()).orElseThrow().prefixLength()));
-        step(
-                "route",
-                named.map(route -> "server name " + route.route().hostname())
-                        .or(() -> source.map(route ->
-                                "clients from " + route.route().source().text()))
-                        .orElse("the default target"
-                                + (status.sniRoutes().isEmpty()
-                                                || question.serverName().isPresent()
-                                        ? ""
-                                        : "; with --sni NAME it may take another route")));
-        List<TargetStatus> group = named.map(SniRouteStatus::targets)
-                .or(() -> source.map(RouteStatus::targets))
-                .orElse(status.targets());
         String proxy = status.proxy().name();
-        GroupName name = named.map(route -> GroupName.of(proxy, route.route()))
-                .orElse(new GroupName(proxy, source.map(route -> route.route().source())));
-        group.forEach(target -> step(
-                "group",
-                target.endpoint()
-                                .map(endpoint -> place(endpoint)
-                                        + TargetSource.of(target.target().destination())
-                                                .map(origin -> " from " + origin.text())
-                                                .orElse(""))
-                                .orElse(target.target().destination().text())
-                        + " has the weight " + target.weight()
-                        + ": "
-                        + target.endpoint()
-                                .flatMap(endpoint -> steering.apply(name, endpoint))
-                                .orElse(target.reason().text())));
+        if (named.isPresent()) {
+            step("route", "server name " + named.get().route().hostname());
+            addGroup(GroupName.of(proxy, named.get().route()), named.get().targets());
+        } else if (source.isPresent()) {
+            Source clients = source.get().route().source();
+            step("route", "clients from " + clients.text());
+            addGroup(new GroupName(proxy, Optional.of(clients)), source.get().targets());
+        } else {
+            boolean isCertain =
+                    status.sniRoutes().isEmpty() || question.serverName().isPresent();
+            step("route", "the default target" + (isCertain ? "" : "; with --sni NAME it may take another route"));
+            addGroup(new GroupName(proxy, Optional.empty()), status.targets());
+        }
+    }
+
+    private void addGroup(GroupName group, List<TargetStatus> targets) {
+        for (TargetStatus target : targets) {
+            Destination destination = target.target().destination();
+            Optional<Endpoint> endpoint = target.endpoint();
+            Optional<String> origin = TargetSource.of(destination).map(source -> " from " + source.text());
+            String name = endpoint.isPresent() ? withPort(endpoint.get()) + origin.orElse("") : destination.text();
+            String cause = endpoint.flatMap(known -> steering.apply(group, known))
+                    .orElse(target.reason().text());
+            step("group", name + " has the weight " + target.weight() + ": " + cause);
+        }
     }
 
     private Optional<Cidr> longestMatch(List<Cidr> prefixes) {
@@ -241,78 +230,60 @@ final class Explainer {
                 .max(Comparator.comparingInt(Cidr::prefixLength));
     }
 
-    private Optional<String> rule(Proxy proxy) {
+    private void addAccessRule(Proxy proxy, boolean isDenied) {
         Optional<Prefixes> allow = proxy.option(ProxyOption.ALLOW);
         Optional<Prefixes> deny = proxy.option(ProxyOption.DENY);
-        boolean isDenied = prediction.reason().equals(Optional.of(ReasonCodes.DENIED));
-        return (isDenied ? deny : allow)
-                .flatMap(list -> longestMatch(list.all())
-                        .map(prefix -> (isDenied ? ":deny " : ":allow ")
-                                + prefix
-                                + list.file().map(file -> " of " + file).orElse("")))
-                .or(() -> Optional.of(
-                                isDenied
-                                        ? "no prefix of :allow matches the client"
-                                        : "no prefix of :deny matches the client")
-                        .filter(_ -> allow.isPresent() || deny.isPresent()));
+        Optional<Prefixes> list = isDenied ? deny : allow;
+        Optional<Cidr> match = list.map(Prefixes::all).flatMap(this::longestMatch);
+        if (match.isPresent()) {
+            Optional<String> file = list.flatMap(Prefixes::file).map(path -> " of " + path);
+            step("rule", (isDenied ? ":deny " : ":allow ") + match.get() + file.orElse(""));
+        } else if (allow.isPresent() || deny.isPresent()) {
+            step("rule", "no prefix of " + (isDenied ? ":allow" : ":deny") + " matches the client");
+        }
     }
 
-    private void addPath(List<Explanation.Share> shares, Optional<ProxyStatus> proxy) {
-        String target = prediction.target().map(Flow.Peer::toString).orElse("");
-        boolean isPerDatagram =
-                proxy.filter(status -> isPerDatagram(status.proxy())).isPresent();
-        boolean hasLimits = proxy.stream()
-                .filter(_ -> !isPerDatagram)
-                .flatMap(status -> status.proxy().groups())
-                .anyMatch(group -> group.targets().stream()
-                        .anyMatch(member -> group.options(member).maxConnections() > 0));
+    private void addTarget(String target, List<Share> shares, Optional<Proxy> proxy) {
+        boolean isPerDatagram = proxy.filter(this::isPerDatagram).isPresent();
         if (shares.size() > 1) {
-            shares.forEach(share -> step(
-                    "share",
-                    share.percent() + " % to " + share.target()
-                            + (prediction.choice() == Prediction.Choice.LOAD
-                                    ? " at equal loads"
-                                    : hasLimits ? " while no target has reached :max-connections" : "")));
+            boolean hasLimits = proxy.stream()
+                    .flatMap(Proxy::groups)
+                    .anyMatch(group -> group.targets().stream()
+                            .anyMatch(member -> group.options(member).maxConnections() > 0));
+            String limits = hasLimits && !isPerDatagram ? " while no target has reached :max-connections" : "";
+            String condition = prediction.choice() == Choice.LOAD ? " at equal loads" : limits;
+            shares.forEach(share -> step("share", share.percent() + " % to " + share.target() + condition));
         }
-        step(
-                "target",
-                (shares.size() > 1 ? "for example " : "")
-                        + target
-                        + (prediction
-                                        .record()
-                                        .filter(record -> !record.isClosed())
-                                        .isPresent()
-                                ? ""
-                                : ", " + why(prediction.choice(), isPerDatagram)));
-        step(
-                "source",
-                prediction
-                        .source()
-                        .map(source -> "the target sees " + text(source) + translation(source))
-                        .orElse("the target sees the client, and "
-                                + (proxy.flatMap(status -> status.proxy().directReturn())
-                                                .isPresent()
-                                        ? "must have " + question.vip().address() + " to reply directly"
-                                        : prediction.reason().equals(Optional.of(ReasonCodes.LOCAL_TARGET))
-                                                ? "runs on this host"
-                                                : "must reply through this host")));
-        step(
-                "next hop",
-                prediction
-                                .hop()
-                                .map(hop -> hop.address() + " by " + hop.interfaceName())
-                                .orElse("by the kernel")
-                        + prediction
-                                .reason()
-                                .filter(reason -> !REFUSALS.containsKey(reason))
-                                .map(reason -> reason.equals(ReasonCodes.NO_NEIGHBOUR)
-                                        ? "; its MAC address is not known yet, or it does not answer ARP"
-                                        : "; " + reason)
-                                .orElse(""));
-        prediction
-                .reason()
-                .filter(REFUSALS::containsKey)
-                .ifPresent(reason -> step("refused", "at " + target + " by " + reason + ": " + REFUSALS.get(reason)));
+        boolean isNew = prediction.record().map(Recorded::isClosed).orElse(true);
+        String choice = isNew ? ", " + describeChoice(isPerDatagram) : "";
+        step("target", (shares.size() > 1 ? "for example " : "") + target + choice);
+    }
+
+    private String describeSource(Optional<Proxy> proxy) {
+        Optional<Flow.Peer> source = prediction.source();
+        if (source.isPresent()) {
+            return text(source.get()) + translation(source.get());
+        }
+        if (proxy.flatMap(Proxy::directReturn).isPresent()) {
+            return "the client, and must have " + question.vip().address() + " to reply directly";
+        }
+        boolean isLocal = reason.equals(ReasonCodes.LOCAL_TARGET);
+        return "the client, and " + (isLocal ? "runs on this host" : "must reply through this host");
+    }
+
+    private void addNextHop(String target) {
+        String hop = prediction
+                .hop()
+                .map(next -> next.address() + " by " + next.interfaceName())
+                .orElse("by the kernel");
+        if (REFUSALS.containsKey(reason)) {
+            step("next hop", hop);
+            step("refused", "at " + target + " by " + reason + ": " + REFUSALS.get(reason));
+        } else if (reason.equals(ReasonCodes.NO_NEIGHBOUR)) {
+            step("next hop", hop + "; its MAC address is not known yet, or it does not answer ARP");
+        } else {
+            step("next hop", reason.isEmpty() ? hop : hop + "; " + reason);
+        }
     }
 
     private boolean isPerDatagram(Proxy proxy) {
@@ -342,20 +313,15 @@ final class Explainer {
             step("idle", "both ends are reset after " + timeout.toSeconds() + " s without a packet");
         }
         if (settings.bgp().enabled() && settings.control().cluster().enabled() && !isPerDatagram(proxy)) {
-            prediction
-                    .source()
-                    .ifPresent(
-                            source -> step(
-                                    "failover",
-                                    SourceNetworks.risk(source.address(), proxy, settings)
-                                            .orElse(
-                                                    source.address()
-                                                            + " lies in :source-networks, so the other nodes continue the connection if its node dies")));
+            prediction.source().map(Flow.Peer::address).ifPresent(source -> {
+                String safe = " lies in :source-networks, so the other nodes continue the connection if its node dies";
+                step("failover", SourceNetworks.risk(source, proxy, settings).orElse(source + safe));
+            });
         }
     }
 
-    private static String why(Prediction.Choice choice, boolean isPerDatagram) {
-        return switch (choice) {
+    private String describeChoice(boolean isPerDatagram) {
+        return switch (prediction.choice()) {
             case HASH -> "by the hash of addresses and ports";
             case CLIENT -> "by the hash of the client's address";
             case STORED -> "where this client is stored";

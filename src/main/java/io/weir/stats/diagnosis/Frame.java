@@ -80,16 +80,16 @@ public final class Frame {
         }
         return switch (protocol) {
             case 6 ->
-                ends(source, destination, payload) + " [" + flags(octet(payload + 13)) + "]"
+                endpoints(source, destination, payload) + " [" + flags(octet(payload + 13)) + "]"
                         + bytes(end - payload - (octet(payload + 12) >> 4) * 4);
-            case 17 -> ends(source, destination, payload) + " udp" + bytes(end - payload - 8);
+            case 17 -> endpoints(source, destination, payload) + " udp" + bytes(end - payload - 8);
             case 4, 41 -> hosts + " ipip (" + ip(payload) + ")";
             case 1, 58 -> hosts + " icmp type " + octet(payload) + " code " + octet(payload + 1);
             default -> hosts + " protocol " + protocol;
         };
     }
 
-    private String ends(IpAddress source, IpAddress destination, int ports) {
+    private String endpoints(IpAddress source, IpAddress destination, int ports) {
         return source.beforePort() + ":" + word(ports) + " > " + destination.beforePort() + ":" + word(ports + 2);
     }
 

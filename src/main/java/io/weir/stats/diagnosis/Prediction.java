@@ -18,7 +18,6 @@ import java.util.Optional;
  * @param sniRoute the name of the matching SNI route
  * @param slots the number of slots that each target has in the Maglev table, by target index
  * @param source the translated source that the target sees; its port is 0 until a flow record exists
- * @param record the connection's existing flow record, if any
  */
 public record Prediction(
         Optional<Integer> proxy,
@@ -45,17 +44,10 @@ public record Prediction(
 
     public record Hop(IpAddress address, String interfaceName) {}
 
-    /**
-     * The connection's existing entry in the flow table.
-     *
-     * @param owner the peer that owns the connection; empty for this node
-     */
+    /** The connection's entry in the flow table. {@code owner} is the peer that owns it; empty for this node. */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /**
-         * The state of a connection that has ended. The rest of the {@link Prediction} then describes what would happen
-         * if the client connected again from the same port.
-         */
+        /** The connection has ended. The rest of the prediction is for the next connection from the same port. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {
