@@ -31,7 +31,7 @@ public record TargetHealth(
         checkedBy = Set.copyOf(checkedBy);
     }
 
-    /** Whether the target's health allows new connections. UNKNOWN counts as healthy only for an unchecked target. */
+    /** Whether the target's health allows new connections. UNKNOWN counts as healthy only without checks. */
     public boolean isHealthy() {
         return forced.orElse(
                 status == HealthTrack.Status.HEALTHY || status == HealthTrack.Status.UNKNOWN && checks.isEmpty());

@@ -4,5 +4,5 @@ package io.weir.stats;
 import io.weir.model.TranslatedSource;
 import java.util.Optional;
 
-/** An event with the source address that the target sees. {@code source} is empty if that is the client's address. */
+/** @param source the source address that the target sees; empty if the target sees the client's address */
 public record Sourced<E extends FlowEvent>(E event, Optional<TranslatedSource> source) {}

@@ -24,10 +24,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /**
-     * Discards the histograms of all targets that are not in {@code present}. Each Prometheus scrape also discards
-     * them. This method is needed so that they do not pile up on a node that is never scraped.
-     */
+    /** Discards the histograms of all other targets. Scrapes do that too, but a node may never be scraped. */
     public void keep(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }

@@ -4,9 +4,12 @@ import io.prometheus.client.Collector.Type;
 import io.weir.admin.metrics.MetricFamily.Page;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
+import io.weir.config.schema.Keyword;
 import io.weir.flow.ReplicationStatus;
 import io.weir.model.BgpStatus;
-import java.util.Locale;
+import io.weir.model.MappedList;
+import java.util.Collections;
+import java.util.List;
 
 final class ClusterMetrics {
 
@@ -40,11 +43,9 @@ final class ClusterMetrics {
         if (status.state() == ClusterStatus.State.DISABLED) {
             return;
         }
+        List<ClusterNode.State> states = MappedList.of(status.nodes(), ClusterNode::state);
         for (ClusterNode.State state : ClusterNode.State.values()) {
-            long count = status.nodes().stream()
-                    .filter(node -> node.state() == state)
-                    .count();
-            nodes.add(count, state.name().toLowerCase(Locale.ROOT));
+            nodes.add(Collections.frequency(states, state), Keyword.nameOf(state));
         }
         ReplicationStatus flows = status.flows();
         shadows.add(flows.shadows());

@@ -1,6 +1,7 @@
 package io.weir.admin.metrics;
 
 import io.weir.admin.metrics.MetricFamily.Page;
+import io.weir.admin.metrics.MetricTargets.Backend;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
@@ -24,11 +25,11 @@ final class DataPathMetrics {
         this.counts = counts;
     }
 
-    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
+    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
         MetricFamily verdicts = page.counter(
                 "lb_verdicts_total", "Packets not forwarded normally, by verdict and reason.", "verdict", "reason");
         // Publish a time series for every value of the label "reason", even if its count is still 0.
-        counts.verdicts().forEach(of -> verdicts.add(of.packets(), of.verdict(), of.reason()));
+        counts.verdicts().forEach(count -> verdicts.add(count.packets(), count.verdict(), count.reason()));
         MetricFamily entries = page.gauge("lb_table_entries", "Entries in a data path table.", "table");
         MetricFamily capacity = page.gauge("lb_table_capacity", "Capacity of a data path table.", "table");
         new TreeMap<>(counts.tables()).forEach((name, table) -> {
@@ -42,10 +43,7 @@ final class DataPathMetrics {
         addFailures(page, snapshot);
     }
 
-    /**
-     * Adds the counts of TLS ClientHellos by outcome. A proxy with SNI routes publishes zero counts as well, so that
-     * Prometheus's rate() sees the first increment.
-     */
+    /** A proxy with SNI routes publishes zero counts as well, so that Prometheus's rate() sees the first increment. */
     private void addHellos(Page page, Snapshot snapshot) {
         Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
         Map<String, Map<Integer, long[]>> rows = new TreeMap<>();
@@ -72,19 +70,12 @@ final class DataPathMetrics {
         });
     }
 
-    /**
-     * Adds the source NAT port usage. It is reported per target, because each target has its own pool of ports. The
-     * ports of {@code :per-datagram} traffic are not counted.
-     */
-    private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
-        MetricFamily used = page.gauge(
-                "lb_source_ports_used",
-                "Source ports used by established connections to a backend.",
-                MetricTarget.LABELS);
-        MetricFamily limit = page.gauge(
-                "lb_source_ports_limit",
-                "Source ports that this node can allocate for a backend.",
-                MetricTarget.LABELS);
+    /** Each target has its own pool of source ports. The ports of {@code :per-datagram} traffic are not counted. */
+    private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
+        MetricFamily used =
+                page.backendGauge("lb_source_ports_used", "Source ports used by established connections to a backend.");
+        MetricFamily limit =
+                page.backendGauge("lb_source_ports_limit", "Source ports that this node can allocate for a backend.");
         if (snapshot.proxies().stream().noneMatch(status -> status.proxy().translatesSource())) {
             return;
         }
@@ -97,7 +88,9 @@ final class DataPathMetrics {
                         .filter(source ->
                                 source.family() == target.endpoint().address().family())
                         .count();
-                used.add(ports.getOrDefault(backend.place(), 0L), backend.labels());
+                used.add(
+                        ports.getOrDefault(new Place(backend.status().number(), backend.index()), 0L),
+                        backend.labels());
                 limit.add(Math.max(1, addresses) * perAddress, backend.labels());
             }
         });

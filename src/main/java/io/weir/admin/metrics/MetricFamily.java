@@ -20,7 +20,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
 
     /** Creates the metric families of one scrape, and keeps them in the order of creation. */
     static final class Page {
-        private final List<MetricFamily> families = new ArrayList<>();
+        final List<MetricFamily> families = new ArrayList<>();
 
         MetricFamily gauge(String name, String help, String... labels) {
             return add(name, Type.GAUGE, help, labels);
@@ -31,13 +31,18 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
             return add(name, Type.COUNTER, help, labels);
         }
 
+        MetricFamily histogram(String name, String help, String... labels) {
+            return add(name, Type.HISTOGRAM, help, labels);
+        }
+
+        /** A gauge with one sample for each target of each proxy. */
+        MetricFamily backendGauge(String name, String help) {
+            return gauge(name, help, MetricTargets.BACKEND);
+        }
+
         MetricFamily add(String name, Type type, String help, String... labels) {
             families.add(new MetricFamily(name, type, help, List.of(labels), new ArrayList<>()));
             return families.getLast();
-        }
-
-        List<MetricFamily> families() {
-            return families;
         }
     }
 

@@ -6,6 +6,7 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -18,11 +19,16 @@ import java.util.TreeMap;
 record MetricTargets(
         List<ProxyStatus> proxies,
         Map<Integer, Endpoint> indices,
-        Map<ProxyTarget, MetricTarget> backends,
+        Map<ProxyTarget, Backend> backends,
         List<Server> servers) {
 
-    static final String[] LABELS = {"target_ip", "target_port"};
-    static final String[] DIRECTED = {"target_ip", "target_port", "direction"};
+    static final String[] SERVER = {"target_ip", "target_port"};
+    static final String[] SERVER_DIRECTED = {"target_ip", "target_port", "direction"};
+    static final String[] BACKEND = {"proxy_name", "target_ip", "target_port"};
+    static final String[] CHECK = {"proxy_name", "target_id"};
+
+    /** A target of one proxy. {@code index} is the target's index in the data path, or 0 while it has none. */
+    record Backend(ProxyStatus status, int index, Labels labels, Labels checkLabels) {}
 
     /** A target regardless of its proxies, with its indices in the data path and its labels for each direction. */
     record Server(Endpoint endpoint, List<Integer> indices, Labels labels, Labels forward, Labels reverse) {}
@@ -33,8 +39,8 @@ record MetricTargets(
                 .forEach((index, endpoint) -> sorted.computeIfAbsent(endpoint, _ -> new ArrayList<>(1))
                         .add(index));
         List<Server> servers = new ArrayList<>();
-        List<String> plain = List.of(LABELS);
-        List<String> directed = List.of(DIRECTED);
+        List<String> plain = List.of(SERVER);
+        List<String> directed = List.of(SERVER_DIRECTED);
         sorted.forEach((endpoint, indices) -> {
             String address = endpoint.scopedAddress();
             String port = endpoint.portText();
@@ -45,7 +51,28 @@ record MetricTargets(
                     new Labels(directed, address, port, "forward"),
                     new Labels(directed, address, port, "reverse")));
         });
-        return new MetricTargets(snapshot.proxies(), snapshot.targets(), MetricTarget.all(snapshot), servers);
+        return new MetricTargets(snapshot.proxies(), snapshot.targets(), backendsOf(snapshot), servers);
+    }
+
+    /** A target that several routes of one proxy use is listed once. */
+    private static Map<ProxyTarget, Backend> backendsOf(Snapshot snapshot) {
+        Map<ProxyTarget, Backend> sorted = new TreeMap<>();
+        for (ProxyStatus status : snapshot.proxies()) {
+            status.allTargets().filter(target -> target.endpoint().isPresent()).forEach(target -> {
+                Endpoint endpoint = target.endpoint().orElseThrow();
+                sorted.computeIfAbsent(new ProxyTarget(status.proxy().name(), endpoint), key -> {
+                    Labels check = new Labels(List.of(CHECK), key.proxy(), endpoint.toString());
+                    return new Backend(status, target.index(), labelsOf(key), check);
+                });
+            });
+        }
+        return new LinkedHashMap<>(sorted);
+    }
+
+    /** For a link-local target, {@code target_ip} includes the interface. */
+    static Labels labelsOf(ProxyTarget target) {
+        Endpoint endpoint = target.endpoint();
+        return new Labels(List.of(BACKEND), target.proxy(), endpoint.scopedAddress(), endpoint.portText());
     }
 
     boolean matches(Snapshot snapshot) {

@@ -1,8 +1,8 @@
 package io.weir.admin.metrics;
 
 import io.prometheus.client.Collector;
+import io.prometheus.client.Collector.MetricFamilySamples.Sample;
 import io.prometheus.client.exporter.common.TextFormat;
-import io.weir.admin.metrics.MetricFamily.Sample;
 import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
 import io.weir.model.BgpStatus;
@@ -28,14 +28,10 @@ public final class Metrics {
         PROMETHEUS(TextFormat.CONTENT_TYPE_004),
         OPEN_METRICS(TextFormat.CONTENT_TYPE_OPENMETRICS_100);
 
-        private final String contentType;
+        final String contentType;
 
         Format(String contentType) {
             this.contentType = contentType;
-        }
-
-        public String contentType() {
-            return contentType;
         }
 
         static Format of(@Nullable String accept) {
@@ -55,7 +51,6 @@ public final class Metrics {
     private SoftReference<@Nullable MetricTargets> lastTargets = new SoftReference<>(null);
 
     /**
-     * @param answers the handshake latencies of targets
      * @param resolved whether a host name's last DNS lookup found addresses; empty if it is not looked up regularly
      * @param vips this node's role in each VRRP instance
      * @param refusedCalls the number of denied admin API requests, by reason
@@ -64,7 +59,7 @@ public final class Metrics {
             Supplier<Snapshot> snapshots,
             DataPathCounts counts,
             CheckLatencies checks,
-            Latencies answers,
+            Latencies latencies,
             Function<String, Optional<Boolean>> resolved,
             ReloadCounts reloads,
             Supplier<Map<String, VipRole>> vips,
@@ -75,7 +70,7 @@ public final class Metrics {
         this.snapshots = snapshots;
         this.node = new NodeMetrics(version, resolved, reloads, vips, refusedCalls, outages);
         this.health = new HealthMetrics(checks);
-        this.traffic = new TrafficMetrics(snapshots, counts, answers);
+        this.traffic = new TrafficMetrics(snapshots, counts, latencies);
         this.dataPath = new DataPathMetrics(counts);
         this.cluster = cluster;
     }
@@ -113,7 +108,7 @@ public final class Metrics {
         ClusterMetrics.addTo(page, cluster.get());
         ClusterMetrics.addTo(page, bgp.get());
         node.addProblemsAndHeap(page);
-        return page.families();
+        return page.families;
     }
 
     /** Exposes Weir's metrics to a Prometheus client registry, for programs that embed Weir. */
@@ -121,54 +116,41 @@ public final class Metrics {
 
         @Override
         public List<MetricFamilySamples> collect() {
-            return converted().filter(family -> !family.samples.isEmpty()).toList();
+            return describe().stream()
+                    .filter(family -> !family.samples.isEmpty())
+                    .toList();
         }
 
-        /**
-         * Lists all metric families, even those that have no samples yet. A Prometheus registry asks for the names only
-         * once. If a family were missing here, a scrape that filters by name would never find it.
-         */
+        /** Includes families without samples: a registry asks for the names only once, and filters scrapes by them. */
         @Override
         public List<MetricFamilySamples> describe() {
-            return converted().toList();
+            return families().stream().map(RegistryCollector::convert).toList();
         }
 
-        private Stream<MetricFamilySamples> converted() {
-            return families().stream()
-                    .map(family ->
-                            new MetricFamilySamples(family.name(), family.type(), family.help(), samples(family)));
-        }
-
-        private static List<MetricFamilySamples.Sample> samples(MetricFamily family) {
-            List<MetricFamilySamples.Sample> samples = new ArrayList<>();
-            for (Sample sample : family.samples()) {
+        private static MetricFamilySamples convert(MetricFamily family) {
+            List<Sample> samples = new ArrayList<>();
+            for (MetricFamily.Sample sample : family.samples()) {
                 switch (sample) {
-                    case Sample.Value(Labels labels, double value) ->
-                        samples.add(
-                                new MetricFamilySamples.Sample(family.name(), family.labels(), labels.values(), value));
-                    case Sample.Times(Labels labels, Supplier<Distribution> times) ->
-                        add(family, labels.values(), times.get(), samples);
+                    case MetricFamily.Sample.Value(Labels labels, double value) ->
+                        samples.add(new Sample(family.name(), family.labels(), labels.values(), value));
+                    case MetricFamily.Sample.Times(Labels labels, Supplier<Distribution> times) ->
+                        addHistogram(family, labels.values(), times.get(), samples);
                 }
             }
-            return samples;
+            return new MetricFamilySamples(family.name(), family.type(), family.help(), samples);
         }
 
-        private static void add(
-                MetricFamily family,
-                List<String> values,
-                Distribution times,
-                List<MetricFamilySamples.Sample> samples) {
+        private static void addHistogram(
+                MetricFamily family, List<String> values, Distribution times, List<Sample> samples) {
             List<String> labels = with(family.labels(), "le");
             String bucket = family.name() + "_bucket";
             for (Distribution.Bucket below : times.buckets()) {
                 String bound = doubleToGoString(MetricFamily.seconds(below.bound()));
-                samples.add(new MetricFamilySamples.Sample(bucket, labels, with(values, bound), below.count()));
+                samples.add(new Sample(bucket, labels, with(values, bound), below.count()));
             }
-            samples.add(new MetricFamilySamples.Sample(bucket, labels, with(values, "+Inf"), times.count()));
-            samples.add(
-                    new MetricFamilySamples.Sample(family.name() + "_count", family.labels(), values, times.count()));
-            samples.add(new MetricFamilySamples.Sample(
-                    family.name() + "_sum", family.labels(), values, MetricFamily.seconds(times.sum())));
+            samples.add(new Sample(bucket, labels, with(values, "+Inf"), times.count()));
+            samples.add(new Sample(family.name() + "_count", family.labels(), values, times.count()));
+            samples.add(new Sample(family.name() + "_sum", family.labels(), values, MetricFamily.seconds(times.sum())));
         }
 
         private static List<String> with(List<String> words, String last) {

@@ -90,7 +90,7 @@ final class MetricsPage extends Handler.Abstract {
             if (response.isCommitted()) {
                 response.write(true, ByteBuffer.wrap(last), callback);
             } else {
-                HttpListener.sendAndClose(response, HttpStatus.OK_200, format.contentType(), last, callback);
+                HttpListener.sendAndClose(response, HttpStatus.OK_200, format.contentType, last, callback);
             }
         } catch (UncheckedIOException gone) {
             callback.failed(gone.getCause());
@@ -99,7 +99,7 @@ final class MetricsPage extends Handler.Abstract {
 
     private static void sendPart(ByteBuffer part, Format format, Response response) {
         if (!response.isCommitted()) {
-            response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
+            response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType);
             response.getHeaders().put(HttpHeader.CONNECTION, "close");
             if (response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
                 // Use chunked encoding. Its final chunk marks the end, so Prometheus can detect a truncated body.
@@ -113,7 +113,7 @@ final class MetricsPage extends Handler.Abstract {
         }
     }
 
-    static boolean malformed(Request request, Response response, Callback callback) {
+    static boolean refuseMalformed(Request request, Response response, Callback callback) {
         write(response, response.getStatus(), "malformed HTTP request", callback);
         return true;
     }

@@ -13,10 +13,7 @@ import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Serves the metrics on their own port, without authentication. Each connection serves one request and is closed after
- * a few seconds.
- */
+/** Serves the metrics on their own port, without authentication. Each connection serves one request. */
 public final class MetricsServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
@@ -38,7 +35,7 @@ public final class MetricsServer implements AutoCloseable {
         QueuedThreadPool threads = HttpListener.threadPool("weir-metrics", THREADS);
         threads.setReservedThreads(0);
         server = new Server(threads, new ScheduledExecutorScheduler("weir-metrics-timer", true), null);
-        HttpListener.configure(server, CONNECTIONS, MetricsPage::malformed);
+        HttpListener.configure(server, CONNECTIONS, MetricsPage::refuseMalformed);
         server.setHandler(new MetricsPage(settings.path(), metrics));
         HttpConfiguration http = new HttpConfiguration();
         http.setPersistentConnectionsEnabled(false);
@@ -55,10 +52,7 @@ public final class MetricsServer implements AutoCloseable {
         LOG.info("metrics: {}", url);
     }
 
-    /**
-     * Closes each connection after a fixed time, unless a large response is still making progress. Otherwise very slow
-     * clients could occupy all connections.
-     */
+    /** Keeps slow clients from occupying all connections: closes each after a timeout, unless it makes progress. */
     private record Lifetime(Server server, Duration timeout) implements Connection.Listener {
 
         @Override

@@ -71,7 +71,7 @@ final class MetricsText {
         String published = family.type() == Type.COUNTER && format == Format.OPEN_METRICS
                 ? name.substring(0, name.length() - TOTAL.length())
                 : name;
-        put(bytes("# HELP " + published + " " + family.help() + "\n# TYPE " + published + " " + word(family.type())
+        put(bytes("# HELP " + published + " " + family.help() + "\n# TYPE " + published + " " + typeName(family.type())
                 + "\n"));
         byte[] plain = bytes(name);
         byte[] bucket = bytes(name + "_bucket");
@@ -93,7 +93,7 @@ final class MetricsText {
         }
     }
 
-    private String word(Type type) {
+    private String typeName(Type type) {
         return type == Type.UNKNOWN && format == Format.PROMETHEUS
                 ? "untyped"
                 : type.name().toLowerCase(Locale.ROOT);
@@ -107,11 +107,11 @@ final class MetricsText {
         byte[] beginning = Arrays.copyOfRange(text, start, length);
         for (Distribution.Bucket below : times.buckets()) {
             put(bounds.computeIfAbsent(below.bound(), time -> bound(MetricFamily.seconds(time))));
-            end(below.count());
+            endLine(below.count());
             put(beginning);
         }
         put(INFINITY);
-        end(times.count());
+        endLine(times.count());
     }
 
     private static byte[] bound(double seconds) {
@@ -124,10 +124,10 @@ final class MetricsText {
         if (labels.text.length > 0) {
             put('}');
         }
-        end(value);
+        endLine(value);
     }
 
-    private void end(double value) {
+    private void endLine(double value) {
         put(' ');
         long whole = (long) value;
         if (whole != value || Math.abs(value) > EXACT) {

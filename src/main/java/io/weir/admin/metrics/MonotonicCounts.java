@@ -2,9 +2,7 @@ package io.weir.admin.metrics;
 
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
@@ -27,19 +25,18 @@ final class MonotonicCounts<K, S> {
      */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 
-    private final int numbers;
+    private final int rowLength;
     private final Map<K, Account<S>> accounts = new LinkedHashMap<>();
-    private final LinkedHashMap<K, long[]> gone = new LinkedHashMap<>();
-    private final LinkedHashMap<K, long[]> goneDiscovered = new LinkedHashMap<>();
+    private final LinkedHashMap<K, long[]> removed = new LinkedHashMap<>();
+    private final LinkedHashMap<K, long[]> removedDiscovered = new LinkedHashMap<>();
 
     /** The number of the current scrape, and how many keys it has updated. */
     private int scrape = 1;
 
     private int updated;
 
-    /** @param numbers the number of counters that each key has */
-    MonotonicCounts(int numbers) {
-        this.numbers = numbers;
+    MonotonicCounts(int rowLength) {
+        this.rowLength = rowLength;
     }
 
     /** The counters of one target or proxy. They are updated in place, so that scrapes create no long-lived garbage. */
@@ -52,11 +49,8 @@ final class MonotonicCounts<K, S> {
         private Map<S, long[]> last = Map.of();
 
         /**
-         * Whether this target or proxy was ever in the configuration. False for a target that was only discovered from
-         * a file or an SRV record.
-         *
-         * <p>The flag is never cleared. A target that is removed from the configuration stays in the metrics until its
-         * connections end. During that time, it must not be mistaken for a discovered target.
+         * False for a target that was only discovered from a file or an SRV record. The flag is never cleared, because
+         * a target that is removed from the configuration stays in the metrics until its connections end.
          */
         private boolean wasConfigured;
 
@@ -97,7 +91,6 @@ final class MonotonicCounts<K, S> {
      *
      * @param now the current values, by key and by data path slot
      * @param isConfigured tests whether a key is in the configuration, rather than discovered from a file or DNS
-     * @return the values to publish for each key
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {
         Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
@@ -110,7 +103,8 @@ final class MonotonicCounts<K, S> {
     long[] update(K key, Map<S, long[]> rows, boolean isConfigured) {
         Account<S> account = accounts.get(key);
         if (account == null) {
-            account = open(key);
+            long[] before = (removed.containsKey(key) ? removed : removedDiscovered).remove(key);
+            account = new Account<>(before == null ? new long[rowLength] : before);
             accounts.put(key, account);
         }
         updated += account.lastScrape == scrape ? 0 : 1;
@@ -122,28 +116,21 @@ final class MonotonicCounts<K, S> {
     /** Treats the keys that were not updated since the last call as removed. */
     void endScrape() {
         if (accounts.size() > updated) {
-            List<K> ended = accounts.entrySet().stream()
-                    .filter(account -> account.getValue().lastScrape != scrape)
-                    .map(Map.Entry::getKey)
-                    .toList();
-            for (K key : ended) {
-                Account<S> account = Objects.requireNonNull(accounts.remove(key));
-                (account.wasConfigured ? gone : goneDiscovered).put(key, account.sum());
-            }
+            accounts.forEach((key, account) -> {
+                if (account.lastScrape != scrape) {
+                    (account.wasConfigured ? removed : removedDiscovered).put(key, account.sum());
+                }
+            });
+            accounts.values().removeIf(account -> account.lastScrape != scrape);
         }
-        while (gone.size() > REMEMBERED) {
-            gone.pollFirstEntry();
+        while (removed.size() > REMEMBERED) {
+            removed.pollFirstEntry();
         }
-        while (goneDiscovered.size() > REMEMBERED_DISCOVERED) {
-            goneDiscovered.pollFirstEntry();
+        while (removedDiscovered.size() > REMEMBERED_DISCOVERED) {
+            removedDiscovered.pollFirstEntry();
         }
         scrape++;
         updated = 0;
-    }
-
-    private Account<S> open(K key) {
-        long[] before = (gone.containsKey(key) ? gone : goneDiscovered).remove(key);
-        return new Account<>(before == null ? new long[numbers] : before);
     }
 
     private static boolean isLess(long[] row, long[] before) {

@@ -24,11 +24,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Metrics of the node itself: version, interfaces, algorithm, host names, reloads, VRRP roles, problems and heap.
- *
- * @param resolved whether a host name's last DNS lookup found addresses; empty for names without periodic lookups
- */
+/** Metrics of the node itself: version, interfaces, algorithm, host names, reloads, VRRP roles, problems and heap. */
 record NodeMetrics(
         String version,
         Function<String, Optional<Boolean>> resolved,
@@ -68,9 +64,8 @@ record NodeMetrics(
         page.gauge("lb_config_last_reload_success_timestamp_seconds", "Time of the start or the last good reload.")
                 .add(reloads.lastGoodAt());
         MetricFamily roles = page.gauge("lb_vip_role", "1 for the node's role in a VRRP instance.", "instance", "role");
-        vips.get()
-                .forEach(
-                        (instance, role) -> ROLES.forEach(word -> roles.add(word.equals(role.word()), instance, word)));
+        Map<String, VipRole> current = vips.get();
+        current.forEach((instance, role) -> ROLES.forEach(word -> roles.add(word.equals(role.word()), instance, word)));
     }
 
     private static void addSources(Page page, Snapshot snapshot) {
@@ -81,12 +76,12 @@ record NodeMetrics(
                 "source");
         for (ProxyStatus status : snapshot.proxies()) {
             Map<String, Set<Endpoint>> sources = new TreeMap<>();
-            status.allTargets()
-                    .forEach(target -> TargetSource.of(target.target().destination())
-                            .ifPresent(source -> {
-                                Set<Endpoint> endpoints = sources.computeIfAbsent(source.text(), _ -> new HashSet<>());
-                                target.endpoint().ifPresent(endpoints::add);
-                            }));
+            status.allTargets().forEach(target -> {
+                TargetSource.of(target.target().destination()).ifPresent(source -> {
+                    Set<Endpoint> endpoints = sources.computeIfAbsent(source.text(), _ -> new HashSet<>());
+                    target.endpoint().ifPresent(endpoints::add);
+                });
+            });
             sources.forEach((source, endpoints) ->
                     family.add(endpoints.size(), status.proxy().name(), source));
         }

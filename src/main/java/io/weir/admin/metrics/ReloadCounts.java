@@ -54,10 +54,7 @@ public final class ReloadCounts {
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
-    /**
-     * Counts a failed reload of a configuration that was sent to the admin API. This does not raise the
-     * {@code reload_failed} alert, because the node's own configuration file is not at fault.
-     */
+    /** Counts a failed reload from the admin API. The node's file is not at fault, so this raises no alert. */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);
     }

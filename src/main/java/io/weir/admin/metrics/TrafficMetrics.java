@@ -1,6 +1,5 @@
 package io.weir.admin.metrics;
 
-import io.prometheus.client.Collector.Type;
 import io.weir.admin.metrics.MetricFamily.Page;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
@@ -23,10 +22,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/**
- * The traffic metrics: connections, packets, bytes and the targets' response times. A removed target is still listed
- * while it has connections.
- */
+/** Connections, packets, bytes and response times. A removed target is still listed while it has connections. */
 final class TrafficMetrics {
 
     private static final String[] PROXY_DIRECTED = {"proxy_name", "target_ip", "target_port", "direction"};
@@ -38,30 +34,43 @@ final class TrafficMetrics {
     private final MonotonicCounts<ProxyTarget, Place> openings = new MonotonicCounts<>(1);
     private final MonotonicCounts<ProxyTarget, Place> proxyVolumes = new MonotonicCounts<>(4);
 
-    /**
-     * Creates the metrics. Each scrape calls {@code snapshots} before and after it reads the counters. If a target's
-     * index was given to another target in between, the counters at that index are skipped.
-     */
     TrafficMetrics(Supplier<Snapshot> snapshots, DataPathCounts counts, Latencies latencies) {
         this.snapshots = snapshots;
         this.counts = counts;
         this.latencies = latencies;
     }
 
+    /**
+     * The context of one scrape.
+     *
+     * @param targets the targets by index, except those whose index was reassigned while the counters were read
+     */
+    private record Scrape(Snapshot snapshot, Map<Integer, Endpoint> targets, Predicate<Endpoint> configured) {
+
+        boolean isConfigured(ProxyTarget target) {
+            return configured.test(target.endpoint());
+        }
+
+        /** Returns empty if the proxy or the target no longer exists. */
+        Optional<ProxyTarget> target(Place place) {
+            String proxy = snapshot.proxyNames().get(place.proxy());
+            Endpoint endpoint = targets.get(place.target());
+            return proxy == null || endpoint == null ? Optional.empty() : Optional.of(new ProxyTarget(proxy, endpoint));
+        }
+    }
+
     void addTo(Page page, Snapshot snapshot, MetricTargets sorted) {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
         Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
-        Map<Integer, Endpoint> targets = snapshot.targetsStillIn(snapshots.get());
-        Predicate<Endpoint> isConfigured = configured(snapshot);
-        addTargetTraffic(page, sorted.servers(), targets, traffic, isConfigured);
-        addProxyTraffic(page, snapshot, targets, byProxy, isConfigured);
-        addProxyConnections(page, snapshot, targets, connections, sorted.backends(), isConfigured);
-        MetricFamily handshakes = page.add(
+        Scrape scrape = new Scrape(snapshot, snapshot.targetsStillIn(snapshots.get()), configured(snapshot));
+        addTargetTraffic(page, scrape, sorted, traffic);
+        addProxyTraffic(page, scrape, byProxy);
+        addConnections(page, scrape, sorted, connections);
+        MetricFamily handshakes = page.histogram(
                 "lb_backend_latency_seconds",
-                Type.HISTOGRAM,
                 "Time from a client's SYN to the backend's reply. Measured only while statistics are enabled.",
-                MetricTargets.LABELS);
+                MetricTargets.SERVER);
         latencies.keep(new HashSet<>(snapshot.targets().values()));
         latencies
                 .handshakes()
@@ -84,52 +93,42 @@ final class TrafficMetrics {
                 .collect(Collectors.toSet())::contains;
     }
 
-    private void addTargetTraffic(
-            Page page,
-            List<MetricTargets.Server> servers,
-            Map<Integer, Endpoint> targets,
-            Map<Integer, Traffic> traffic,
-            Predicate<Endpoint> isConfigured) {
-        MetricFamily open = page.gauge("lb_connections_active", "Open connections per backend.", MetricTargets.LABELS);
+    private void addTargetTraffic(Page page, Scrape scrape, MetricTargets sorted, Map<Integer, Traffic> traffic) {
+        MetricFamily open = page.gauge("lb_connections_active", "Open connections per backend.", MetricTargets.SERVER);
 
         MetricFamily bytes =
-                page.counter("lb_bytes_total", "Bytes transferred, with IP headers.", MetricTargets.DIRECTED);
-        MetricFamily packets = page.counter("lb_packets_total", "Packets transferred.", MetricTargets.DIRECTED);
-        for (MetricTargets.Server server : servers) {
+                page.counter("lb_bytes_total", "Bytes transferred, with IP headers.", MetricTargets.SERVER_DIRECTED);
+        MetricFamily packets = page.counter("lb_packets_total", "Packets transferred.", MetricTargets.SERVER_DIRECTED);
+        for (MetricTargets.Server server : sorted.servers()) {
             Map<Integer, long[]> rows = Map.of();
             long active = 0;
             for (Integer index : server.indices()) {
-                Traffic of = traffic.get(index);
-                if (of != null && targets.containsKey(index)) {
-                    rows = union(rows, Map.of(index, row(of)));
-                    active += of.active();
+                Traffic counted = traffic.get(index);
+                if (counted != null && scrape.targets.containsKey(index)) {
+                    rows = union(rows, Map.of(index, row(counted)));
+                    active += counted.active();
                 }
             }
             if (!rows.isEmpty()) {
                 open.add(active, server.labels());
-                long[] row = volumes.update(server.endpoint(), rows, isConfigured.test(server.endpoint()));
+                long[] row = volumes.update(server.endpoint(), rows, scrape.configured.test(server.endpoint()));
                 add(packets, bytes, row, server.forward(), server.reverse());
             }
         }
         volumes.endScrape();
     }
 
-    private void addProxyTraffic(
-            Page page,
-            Snapshot snapshot,
-            Map<Integer, Endpoint> targets,
-            Map<Place, Traffic> traffic,
-            Predicate<Endpoint> isConfigured) {
+    private void addProxyTraffic(Page page, Scrape scrape, Map<Place, Traffic> traffic) {
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
-        traffic.forEach((place, of) -> target(place, snapshot, targets)
-                .ifPresent(target -> rows.merge(target, Map.of(place, row(of)), TrafficMetrics::union)));
+        traffic.forEach((place, counted) -> scrape.target(place)
+                .ifPresent(target -> rows.merge(target, Map.of(place, row(counted)), TrafficMetrics::union)));
         // These two metrics omit a target until the target has had traffic.
         MetricFamily bytes = page.counter(
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =
                 page.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
         proxyVolumes
-                .settle(rows, target -> isConfigured.test(target.endpoint()))
+                .settle(rows, scrape::isConfigured)
                 .forEach((target, row) ->
                         add(packets, bytes, row, labels(target, "forward"), labels(target, "reverse")));
     }
@@ -140,32 +139,26 @@ final class TrafficMetrics {
                 List.of(PROXY_DIRECTED), target.proxy(), endpoint.scopedAddress(), endpoint.portText(), direction);
     }
 
-    private void addProxyConnections(
-            Page page,
-            Snapshot snapshot,
-            Map<Integer, Endpoint> targets,
-            Map<Place, Connections> connections,
-            Map<ProxyTarget, MetricTarget> backends,
-            Predicate<Endpoint> isConfigured) {
-        MetricFamily open = page.gauge(
-                "lb_backend_connections", "Open connections to a backend through the proxy.", MetricTarget.LABELS);
-        MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTarget.LABELS);
+    private void addConnections(Page page, Scrape scrape, MetricTargets sorted, Map<Place, Connections> connections) {
+        MetricFamily open =
+                page.backendGauge("lb_backend_connections", "Open connections to a backend through the proxy.");
+        MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTargets.BACKEND);
         Map<ProxyTarget, Long> active = new HashMap<>();
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
-        connections.forEach((place, of) -> target(place, snapshot, targets).ifPresent(target -> {
-            active.merge(target, of.active(), Long::sum);
-            rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::union);
+        connections.forEach((place, counted) -> scrape.target(place).ifPresent(target -> {
+            active.merge(target, counted.active(), Long::sum);
+            rows.merge(target, Map.of(place, new long[] {counted.opened()}), TrafficMetrics::union);
         }));
-        backends.forEach((target, backend) -> {
-            if (target.endpoint().equals(targets.get(backend.index()))) { // report 0 for idle targets too
+        sorted.backends().forEach((target, backend) -> {
+            if (target.endpoint().equals(scrape.targets.get(backend.index()))) { // report 0 for idle targets too
                 open.add(active.getOrDefault(target, 0L), backend.labels());
                 Map<Place, long[]> own = Objects.requireNonNullElse(rows.remove(target), Map.of());
-                opened.add(openings.update(target, own, isConfigured.test(target.endpoint()))[0], backend.labels());
+                opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
             }
         });
         // The remaining rows belong to removed targets. This call also ends the scrape for the targets above.
-        openings.settle(rows, target -> isConfigured.test(target.endpoint()))
-                .forEach((target, row) -> opened.add(row[0], MetricTarget.labelsOf(target)));
+        openings.settle(rows, scrape::isConfigured)
+                .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }
 
     private static long[] row(Traffic traffic) {
@@ -182,10 +175,7 @@ final class TrafficMetrics {
         bytes.add(row[3], reverse);
     }
 
-    /**
-     * Merges two maps. The result stays in memory between scrapes and usually has only one entry. For one entry,
-     * {@code Map.copyOf} needs a fifth of the memory of a HashMap.
-     */
+    /** Scrapes keep the result. For the usual single entry, {@code Map.copyOf} needs a fifth of a HashMap's memory. */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         if (earlier.isEmpty()) {
             return later;
@@ -193,15 +183,5 @@ final class TrafficMetrics {
         Map<S, long[]> union = new HashMap<>(earlier);
         union.putAll(later);
         return Map.copyOf(union);
-    }
-
-    /**
-     * Converts the data path's proxy ID and target index to a proxy name and a target endpoint. Returns empty if the
-     * proxy or target no longer exists.
-     */
-    private static Optional<ProxyTarget> target(Place place, Snapshot snapshot, Map<Integer, Endpoint> targets) {
-        return Optional.ofNullable(snapshot.proxyNames().get(place.proxy()))
-                .flatMap(proxy -> Optional.ofNullable(targets.get(place.target()))
-                        .map(endpoint -> new ProxyTarget(proxy, endpoint)));
     }
 }

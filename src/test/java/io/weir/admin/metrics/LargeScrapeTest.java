@@ -56,7 +56,7 @@ class LargeScrapeTest {
                 HttpResponse<String> answer = future.join();
                 assertThat(answer.headers().firstValue("Transfer-Encoding")).contains("chunked");
                 assertThat(answer.headers().firstValue("Content-Type"))
-                        .contains(Metrics.Format.OPEN_METRICS.contentType());
+                        .contains(Metrics.Format.OPEN_METRICS.contentType);
                 assertThat(answer.body()
                                 .lines()
                                 .filter(line -> line.startsWith("lb_backend_health{"))

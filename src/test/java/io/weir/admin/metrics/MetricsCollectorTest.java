@@ -66,7 +66,7 @@ class MetricsCollectorTest {
     void a_prometheus_registry_exports_the_same_metrics_as_the_metrics_page(Format format) throws IOException {
         registry.register(metrics.collector());
         StringWriter written = new StringWriter();
-        TextFormat.writeFormat(format.contentType(), written, registry.metricFamilySamples());
+        TextFormat.writeFormat(format.contentType, written, registry.metricFamilySamples());
         Exposition text = steady(metrics.text(format));
         assertThat(text.types().values()).contains("gauge", "counter", "histogram");
         assertThat(steady(written.toString())).isEqualTo(text);
