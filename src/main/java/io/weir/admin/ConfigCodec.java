@@ -1,12 +1,12 @@
 package io.weir.admin;
 
+import io.weir.admin.HttpError.Detail;
 import io.weir.config.ConfigError;
 import io.weir.config.ConfigException;
-import io.weir.config.ConfigParts;
 import io.weir.config.ConfigTree;
 import io.weir.config.edn.Secrets;
 import io.weir.model.Desired;
-import io.weir.model.Settings;
+import io.weir.model.MappedList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,10 +14,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Adapts the configuration's reader ({@link ConfigParts}) and writer ({@link ConfigTree}) to the admin API: responses
- * omit secrets, and configuration errors become an {@link HttpError} that lists all of them.
- */
+/** Adapts the configuration's reader and writer to the admin API: omits secrets, and converts errors. */
 public final class ConfigCodec {
 
     private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
@@ -35,14 +32,8 @@ public final class ConfigCodec {
 
     /** Like {@link #tree}, but also hides the arguments of external commands, for read-only API clients. */
     public static Map<String, Object> readOnlyTree(Desired desired) {
-        Settings settings = desired.settings();
-        return tree(
-                new Desired(desired.proxies(), settings.withCommands(Secrets.withoutArguments(settings.commands()))));
-    }
-
-    /** Parses and normalizes an SNI route's server name, as given in a URL. */
-    public static String sniHostname(String text) {
-        return checked(() -> ConfigParts.sniHostname(text));
+        var commands = Secrets.withoutArguments(desired.settings().commands());
+        return tree(new Desired(desired.proxies(), desired.settings().withCommands(commands)));
     }
 
     public static <T> T checked(Supplier<T> work) {
@@ -55,13 +46,11 @@ public final class ConfigCodec {
 
     /** Converts configuration errors to an HTTP error, with line numbers if the configuration came from a file. */
     public static HttpError refusal(ConfigException refused) {
-        return HttpError.invalid(refused.errors().stream()
-                .map(error -> new HttpError.Detail(
-                        error.path(),
-                        refused.fileName().isEmpty()
-                                ? inJsonWords(error.message())
-                                : new ConfigError("", error.line(), error.message()).render(refused.fileName())))
-                .toList());
+        String file = refused.fileName();
+        return HttpError.invalid(MappedList.of(refused.errors(), error -> {
+            ConfigError withoutPath = new ConfigError("", error.line(), error.message());
+            return new Detail(error.path(), file.isEmpty() ? inJsonWords(error.message()) : withoutPath.render(file));
+        }));
     }
 
     /**

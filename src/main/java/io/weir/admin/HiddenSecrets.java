@@ -28,11 +28,7 @@ public final class HiddenSecrets {
         return shown;
     }
 
-    /**
-     * Copies missing secrets from the running configuration into {@code tree}. The admin API omits secrets from its
-     * responses, so they are missing when a caller sends a configuration back. To remove a secret, the caller sets it
-     * to null.
-     */
+    /** Copies the secrets that {@code tree} lacks from the running configuration. A null removes a secret. */
     public static Object keep(Object tree, Desired running) {
         Map<String, Object> known = ConfigTree.of(running);
         return complete(tree, path -> find(known, List.of(path.split("\\."))));
@@ -54,10 +50,7 @@ public final class HiddenSecrets {
         return whole;
     }
 
-    /**
-     * Returns a copy of the tree with one entry edited. For the path [a, b, c], the callback {@code change} receives a
-     * copy of the map at a.b, and the key c.
-     */
+    /** Returns an edited copy of the tree. For the path [a, b, c], {@code change} gets the map at a.b and the key c. */
     private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
         if (!(tree instanceof Map<?, ?> section)) {
             return tree;

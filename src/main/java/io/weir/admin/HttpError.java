@@ -8,13 +8,13 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
+import io.weir.model.MappedList;
 import io.weir.model.Spelling;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,14 +24,10 @@ public final class HttpError extends RuntimeException {
     private static final Logger LOG = LoggerFactory.getLogger(HttpError.class);
 
     private final int status;
-    private final String code;
-    private final transient List<Detail> details;
+    private final transient ErrorView view;
     private final transient Map<String, String> headers;
 
-    /**
-     * @param path the location of the value in the body, such as {@code default-target[1].weight}; empty for the whole
-     *     body
-     */
+    /** @param path the value's location, such as {@code default-target[1].weight}; empty for the whole body */
     public record Detail(String path, String message) {}
 
     /** The body of every response with status 400 or higher. */
@@ -44,8 +40,7 @@ public final class HttpError extends RuntimeException {
     public HttpError(int status, String code, String message, List<Detail> details, Map<String, String> headers) {
         super(message, null, false, false);
         this.status = status;
-        this.code = code;
-        this.details = List.copyOf(details);
+        this.view = new ErrorView(message, code, List.copyOf(details));
         this.headers = Map.copyOf(headers);
     }
 
@@ -54,14 +49,22 @@ public final class HttpError extends RuntimeException {
     }
 
     public static HttpError invalid(List<Detail> details) {
-        String first =
-                details.getFirst().path().isEmpty() ? "" : details.getFirst().path() + ": ";
+        Detail first = details.getFirst();
+        String path = first.path().isEmpty() ? "" : first.path() + ": ";
         String more = details.size() == 1 ? "" : "; and " + (details.size() - 1) + " more";
-        return new HttpError(422, "invalid", first + details.getFirst().message() + more, details, Map.of());
+        return new HttpError(422, "invalid", path + first.message() + more, details, Map.of());
     }
 
     public static HttpError invalid(String path, String message) {
         return invalid(List.of(new Detail(path, message)));
+    }
+
+    public static HttpError notFound(String code, String message) {
+        return new HttpError(404, code, message);
+    }
+
+    public static HttpError notNow(String message) {
+        return new HttpError(409, "not-now", message);
     }
 
     public int status() {
@@ -69,7 +72,7 @@ public final class HttpError extends RuntimeException {
     }
 
     public HttpError withHeader(String name, String value) {
-        return new HttpError(status, code, String.valueOf(getMessage()), details, Map.of(name, value));
+        return new HttpError(status, view.code(), view.error(), view.details(), Map.of(name, value));
     }
 
     public Map<String, String> headers() {
@@ -77,7 +80,7 @@ public final class HttpError extends RuntimeException {
     }
 
     public ErrorView view() {
-        return new ErrorView(String.valueOf(getMessage()), code, details);
+        return view;
     }
 
     public static HttpError of(Exception failed, Supplier<Snapshot> status) {
@@ -96,7 +99,10 @@ public final class HttpError extends RuntimeException {
             case InterruptedWaitException _ -> unavailable("stopping", "the node is shutting down");
             case HttpResponseException http ->
                 new HttpError(http.getStatus(), "http-" + http.getStatus(), String.valueOf(http.getMessage()));
-            default -> internalError(failed);
+            default -> {
+                LOG.error("the admin API failed to handle a request", failed);
+                yield new HttpError(500, "internal", "internal error; see the node's log");
+            }
         };
     }
 
@@ -106,25 +112,21 @@ public final class HttpError extends RuntimeException {
         if (unknown.isEmpty()) {
             return "";
         }
-        Stream<ProxyStatus> proxies = status.get().proxies().stream();
-        List<String> known = refused.target().isEmpty()
-                ? proxies.map(one -> one.proxy().name()).toList()
-                : proxies.filter(one ->
-                                refused.proxy().map(one.proxy().name()::equals).orElse(true))
-                        .flatMap(ProxyStatus::endpoints)
-                        .map(Endpoint::toString)
-                        .distinct()
-                        .toList();
+        List<ProxyStatus> proxies = status.get().proxies();
+        List<String> known = MappedList.of(proxies, one -> one.proxy().name());
+        if (refused.target().isPresent()) {
+            known = proxies.stream()
+                    .filter(one -> refused.proxy().stream().allMatch(one.proxy().name()::equals))
+                    .flatMap(ProxyStatus::endpoints)
+                    .map(Endpoint::toString)
+                    .distinct()
+                    .toList();
+        }
         return known.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(unknown.get(), known);
     }
 
     public static HttpError unavailable(String code, String message) {
         return new HttpError(503, code, message).withHeader("Retry-After", "1");
-    }
-
-    private static HttpError internalError(Exception failed) {
-        LOG.error("the admin API failed to handle a request", failed);
-        return new HttpError(500, "internal", "internal error; see the node's log");
     }
 
     private static int status(RefusedException.Reason reason) {

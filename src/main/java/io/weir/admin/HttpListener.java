@@ -34,11 +34,7 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
         return threads;
     }
 
-    /**
-     * Sets the server's stop timeout, error handler and connection limit.
-     *
-     * @param errors the handler for malformed requests. Jetty's default error page would reveal the server software
-     */
+    /** {@code errors} handles malformed requests, because Jetty's default page would reveal the server software. */
     public static NetworkConnectionLimit configure(Server server, int maxConnections, Request.Handler errors) {
         server.setStopTimeout(STOP_TIMEOUT.toMillis());
         server.setErrorHandler(errors);

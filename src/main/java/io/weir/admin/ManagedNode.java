@@ -38,30 +38,14 @@ import java.util.stream.Stream;
 /**
  * The parts of the node that the admin API can read or change.
  *
- * @param operations the node's Java API, which reads and changes proxies and targets
- * @param weights changes the weight of one target
- * @param connections the connections in the flow table
- * @param rebalances resets the surplus connections of overloaded targets
- * @param persistence the session persistence table, which maps clients to targets
- * @param load the open connections and limits of targets
- * @param downtime how long a target has been down
- * @param stats connection statistics
- * @param diagnosis troubleshooting tools: lists failed connections, explains decisions and traces packets
- * @param cluster the node's cluster
  * @param notices subscribes to changes of targets, VIPs and peers; its argument is the queue size
  * @param reload reloads the configuration; empty if the node has no configuration file
- * @param configurations the configuration's revision history, and how it differs from the peers' configurations
  * @param vips the node's role in each VRRP instance
  * @param peerRoles the VRRP roles that a peer reports
- * @param bgp the announced VIPs and the BGP sessions
- * @param standby takes the node out of service
  * @param obstacles host settings that block traffic, one line each; slow to compute
  * @param sources the source addresses that targets see
- * @param outages the current problems
  * @param firstChecks a message while a starting node waits for its first health checks; otherwise empty
  * @param isOwn tests whether an address belongs to this host
- * @param refused counts the admin API requests that were denied
- * @param version Weir's version
  */
 public record ManagedNode(
         Operations operations,
@@ -105,18 +89,15 @@ public record ManagedNode(
      */
     public void requireKnownFiles(Stream<Target> targets) {
         FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets, settings())
-                .ifPresent(why -> {
-                    throw HttpError.invalid("", why);
+                .ifPresent(error -> {
+                    throw HttpError.invalid("", error);
                 });
     }
 
     /** Changes one target's weight atomically, so that concurrent changes to other targets are not lost. */
     @FunctionalInterface
     public interface Weights {
-        /**
-         * Sets a target's weight. {@code source} selects a source route, and {@code hostname} selects an SNI route. If
-         * both are empty, the weight is set in the proxy's default group.
-         */
+        /** {@code source} selects a source route, and {@code hostname} an SNI route. Default: the default group. */
         void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
     }
 
@@ -125,10 +106,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /**
-         * Whether standby will end at the next reboot. Standby is normally saved to disk and survives a reboot. Only a
-         * forced standby can be active without having been saved.
-         */
+        /** True only for a forced standby that could not be saved to disk. */
         boolean endsWithReboot();
 
         /**
@@ -146,16 +124,11 @@ public record ManagedNode(
     /** Replaces the whole running configuration. If a method throws {@link HttpError}, nothing has changed. */
     public interface Reload {
 
-        /** Reloads the configuration file. If {@code dry} is set, only reports what would change. */
-        Outcome file(boolean dry);
+        /** Reloads the configuration file. If {@code dryRun} is set, only reports what would change. */
+        Outcome file(boolean dryRun);
 
-        /**
-         * Applies a configuration from a request. It stays in force until the file is read again.
-         *
-         * @param tree the parsed JSON, which has the same keys as the configuration file
-         * @param dry whether to only report what would change
-         */
-        Outcome sent(Object tree, boolean dry);
+        /** Applies parsed JSON with the keys of the configuration file. It stays in force until the next reload. */
+        Outcome sent(Object tree, boolean dryRun);
     }
 
     /** A node's configuration history, and comparisons of the running configuration with the peers and the file. */
@@ -164,16 +137,10 @@ public record ManagedNode(
         /** The node's history of configuration revisions; empty unless {@code :revisions} is enabled. */
         Optional<? extends Revisions> revisions();
 
-        /**
-         * Compares this node's configuration with that of each live peer, and returns the differences by peer name. A
-         * peer that does not report its configuration maps to {@code Optional.empty()}.
-         */
+        /** The differences from each live peer, by name; empty for a peer that does not report its configuration. */
         Map<String, Optional<List<Change>>> toPeers();
 
-        /**
-         * Returns the differences between the running configuration and the node's configuration file. Returns empty
-         * if the node has no file, or uses revisions.
-         */
+        /** The differences from the node's configuration file; empty if the node has no file, or uses revisions. */
         Optional<List<Change>> toFile();
 
         /** Creates an invitation for one new node to join the cluster. Returns the options for {@code weir setup}. */

@@ -59,7 +59,7 @@ public interface Rebalances {
         RebalanceView step(long nowMs);
 
         /** Ends the rebalance if it is still running, and returns its result. Callers must always call this last. */
-        RebalanceView stop(String why);
+        RebalanceView stop(String reason);
     }
 
     /** Returns what a rebalance would do now. Throws RefusedException if the proxy cannot be rebalanced. */

@@ -39,16 +39,11 @@ public final class RefusedCalls {
         Reason(String logText) {
             this.logText = logText;
         }
-
-        String label() {
-            return name().toLowerCase(Locale.ROOT);
-        }
     }
-
-    private final Map<Reason, Tally> tallies = new EnumMap<>(Reason.class);
 
     private record Tally(AtomicLong count, LogPause pause) {}
 
+    private final Map<Reason, Tally> tallies = new EnumMap<>(Reason.class);
     private final Consumer<String> log;
 
     public RefusedCalls() {
@@ -64,19 +59,17 @@ public final class RefusedCalls {
 
     public void add(Reason reason, IpAddress caller) {
         Tally tally = Objects.requireNonNull(tallies.get(reason));
-        tally.count().incrementAndGet();
+        tally.count.incrementAndGet();
         if (!reason.logText.isEmpty()) {
-            tally.pause()
-                    .write(more ->
-                            log.accept("admin API: refused a request of " + caller + " " + reason.logText + more));
+            tally.pause.write(
+                    more -> log.accept("admin API: refused a request of " + caller + " " + reason.logText + more));
         }
     }
 
     /** The number of denied requests for each reason, including zeros. */
     public Map<String, Long> counts() {
         Map<String, Long> byLabel = new TreeMap<>();
-        tallies.forEach(
-                (reason, tally) -> byLabel.put(reason.label(), tally.count().get()));
+        tallies.forEach((reason, tally) -> byLabel.put(reason.name().toLowerCase(Locale.ROOT), tally.count.get()));
         return byLabel;
     }
 }

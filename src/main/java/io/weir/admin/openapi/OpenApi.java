@@ -1,6 +1,7 @@
 package io.weir.admin.openapi;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.HttpError.ErrorView;
@@ -49,16 +50,12 @@ public final class OpenApi {
         ObjectNode keys = components.putObject("securitySchemes");
         keys.putObject("key").put("type", "apiKey").put("in", "header").put("name", "X-API-Key");
         keys.putObject("bearer").put("type", "http").put("scheme", "bearer");
-        document.putArray("tags").addAll(tags(routes));
-        return document;
-    }
-
-    private static List<JsonNode> tags(List<Route> routes) {
-        return routes.stream()
+        ArrayNode tags = document.putArray("tags");
+        routes.stream()
                 .map(OpenApi::tag)
                 .distinct()
-                .map(tag -> (JsonNode) NODES.objectNode().put("name", tag))
-                .toList();
+                .forEach(tag -> tags.addObject().put("name", tag));
+        return document;
     }
 
     private static String tag(Route route) {
@@ -67,12 +64,17 @@ public final class OpenApi {
 
     private ObjectNode operation(Route route) {
         ObjectNode operation = NODES.objectNode();
-        operation.put("operationId", name(route)).put("summary", route.summary());
+        operation.put("operationId", operationId(route)).put("summary", route.summary());
         operation.putArray("tags").add(tag(route));
-        if (!route.parameters().isEmpty()) {
+        for (Parameter parameter : route.parameters()) {
             operation
-                    .putArray("parameters")
-                    .addAll(route.parameters().stream().map(this::parameter).toList());
+                    .withArrayProperty("parameters")
+                    .addObject()
+                    .put("name", parameter.name())
+                    .put("in", parameter.inPath() ? "path" : "query")
+                    .put("required", parameter.inPath())
+                    .put("description", parameter.meaning())
+                    .set("schema", schemas.json(Shape.of(parameter.type())));
         }
         route.request().ifPresent(shape -> {
             ObjectNode body = operation.putObject("requestBody").put("required", true);
@@ -82,28 +84,13 @@ public final class OpenApi {
         String type = route.response() instanceof Shape.Events ? "text/event-stream" : "application/json";
         responses.set(String.valueOf(route.status()), response("Success", schemas.json(route.response()), type));
         responses.putObject("default").put("$ref", "#/components/responses/Error");
-        if (route.access() == Access.ANYONE) {
-            operation.putArray("security");
-        } else {
-            operation.putArray("security").add(needs("key")).add(needs("bearer"));
+        ArrayNode security = operation.putArray("security");
+        if (route.access() != Access.ANYONE) {
+            security.addObject().putArray("key");
+            security.addObject().putArray("bearer");
             operation.put("x-needs-full-key", route.access() == Access.WRITE);
         }
         return operation;
-    }
-
-    private static ObjectNode needs(String scheme) {
-        ObjectNode requirement = NODES.objectNode();
-        requirement.putArray(scheme);
-        return requirement;
-    }
-
-    private JsonNode parameter(Parameter parameter) {
-        return NODES.objectNode()
-                .put("name", parameter.name())
-                .put("in", parameter.in())
-                .put("required", parameter.in().equals("path"))
-                .put("description", parameter.meaning())
-                .set("schema", schemas.json(parameter.shape()));
     }
 
     private static ObjectNode response(String description, JsonNode schema, String type) {
@@ -113,7 +100,7 @@ public final class OpenApi {
     }
 
     /** Builds a route's operation id: {@code DELETE /api/v1/proxies/{name}} becomes {@code deleteProxiesName}. */
-    private static String name(Route route) {
+    private static String operationId(Route route) {
         String path = route.path().startsWith(Route.API)
                 ? route.path().substring(Route.API.length())
                 : "probe" + route.path();

@@ -70,12 +70,8 @@ final class RequestSchemas {
         keys.put("text", text("A configuration in EDN; it may repeat the node's own settings, but not change them"));
         keys.put("name", text("The name used in errors and in the history"));
         keys.put("parent", text("Number or id of the base revision; the request is refused unless that is the newest"));
-        keys.put(
-                "confirm-sec",
-                integer(
-                        1,
-                        RevisionRoutes.MAX_CONFIRM_SEC,
-                        "Roll the revision back after this time unless it is confirmed"));
+        String rollback = "Roll the revision back after this time unless it is confirmed";
+        keys.put("confirm-sec", integer(1, RevisionRoutes.MAX_CONFIRM_SEC, rollback));
         return object(keys, List.of("text"));
     }
 

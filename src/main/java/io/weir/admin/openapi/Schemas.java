@@ -5,11 +5,11 @@ import static io.weir.config.schema.JsonSchema.type;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.routes.ShortConnection;
 import io.weir.admin.views.ApiJson;
+import io.weir.admin.views.ViewJson;
 import io.weir.admin.views.Views.ConfigShape;
 import io.weir.config.keys.ControlKeys;
 import io.weir.config.keys.GroupKind;
@@ -24,12 +24,10 @@ import io.weir.config.schema.Structure;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /** Generates the JSON schemas (draft 2020-12, as in OpenAPI 3.1) of request and response types. */
@@ -48,11 +46,8 @@ final class Schemas {
             ControlKeys.RATE,
             SettingsKeys.STRUCTURE);
 
-    private static final PropertyNamingStrategies.KebabCaseStrategy KEBAB =
-            new PropertyNamingStrategies.KebabCaseStrategy();
-
     /** The predefined schemas, which are not derived from a Java record: the configuration and some request bodies. */
-    private final Map<String, Object> written = new HashMap<>(RequestSchemas.byName());
+    private final Map<String, Object> predefined = new HashMap<>(RequestSchemas.byName());
 
     private final Map<String, Object> components = new TreeMap<>();
     private final Map<String, Class<?>> views = new HashMap<>();
@@ -60,11 +55,11 @@ final class Schemas {
     Schemas() {
         Map<String, Object> proxies = array(ProxyKeys.STRUCTURE.schema());
         Map<String, Object> keys = JsonSchema.inOrder("proxies", proxies, "settings", SettingsKeys.STRUCTURE.schema());
-        written.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
-        PARTS.forEach(part -> written.put(part.name(), part.definition()));
-        written.put("Targets", GroupKind.definition());
+        predefined.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
+        PARTS.forEach(part -> predefined.put(part.name(), part.definition()));
+        predefined.put("Targets", GroupKind.definition());
         List<Object> forms = List.of(named(ConnectionView.class), type("array", "description", ShortConnection.FORMAT));
-        written.put("CompactConnections", array(Map.of("anyOf", forms)));
+        predefined.put("CompactConnections", array(Map.of("anyOf", forms)));
     }
 
     /** The named schemas that were used so far. */
@@ -83,13 +78,12 @@ final class Schemas {
             case Shape.ListOf(Shape item) -> array(of(item));
             case Shape.MapOf(Shape value) -> map(of(value));
             case Shape.Events(Shape data) -> of(data);
-            case Shape.Anything _ -> type("object");
         };
     }
 
     private Map<String, Object> config(String name) {
         // Add all predefined schemas, not only the requested one, because they refer to each other.
-        written.forEach(components::putIfAbsent);
+        predefined.forEach(components::putIfAbsent);
         if (!components.containsKey(name)) {
             throw new IllegalArgumentException("there is no schema for " + name);
         }
@@ -108,6 +102,7 @@ final class Schemas {
             return named(plain);
         }
         return switch (plain.getSimpleName()) {
+            case "Object" -> type("object");
             case "String" -> type("string");
             case "int", "Integer", "long", "Long" -> type("integer");
             case "double", "Double" -> type("number");
@@ -117,22 +112,19 @@ final class Schemas {
     }
 
     private Map<String, Object> generic(ParameterizedType type) {
-        Class<?> raw = (Class<?>) type.getRawType();
         Type[] arguments = type.getActualTypeArguments();
-        if (Collection.class.isAssignableFrom(raw)) {
-            return array(of(arguments[0]));
-        }
-        if (Map.class.isAssignableFrom(raw)) {
-            return map(of(arguments[1]));
-        }
-        if (raw == Optional.class) {
-            return Map.of("anyOf", List.of(of(arguments[0]), type("null")));
-        }
-        throw new IllegalArgumentException("unsupported type in a view: " + type);
+        return switch (((Class<?>) type.getRawType()).getSimpleName()) {
+            case "List", "Set" -> array(of(arguments[0]));
+            case "Map" -> map(of(arguments[1]));
+            case "Optional" -> Map.of("anyOf", List.of(of(arguments[0]), type("null")));
+            default -> throw new IllegalArgumentException("unsupported type in a view: " + type);
+        };
     }
 
     private Map<String, Object> named(Class<?> view) {
-        String name = name(view);
+        // The schema of FooView is named Foo, unless a predefined schema has that name.
+        String shortName = view.getSimpleName().replaceFirst("View$", "");
+        String name = predefined.containsKey(shortName) ? view.getSimpleName() : shortName;
         Class<?> known = views.putIfAbsent(name, view);
         if (known != null && known != view) {
             throw new IllegalArgumentException("two views are called " + name);
@@ -145,19 +137,10 @@ final class Schemas {
         return reference(name);
     }
 
-    /**
-     * Returns a record's schema name: "Foo" for {@code FooView}. If a predefined schema is already named "Foo", returns
-     * "FooView".
-     */
-    private String name(Class<?> view) {
-        String shown = view.getSimpleName().replaceFirst("View$", "");
-        return written.containsKey(shown) ? view.getSimpleName() : shown;
-    }
-
     private Map<String, Object> properties(Class<?> view) {
         Map<String, Object> properties = new LinkedHashMap<>();
         for (RecordComponent component : view.getRecordComponents()) {
-            String name = KEBAB.translate(component.getName());
+            String name = ViewJson.fieldName(component);
             ConfigShape part = component.getAnnotation(ConfigShape.class);
             if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
                 properties.putAll(properties(component.getType()));

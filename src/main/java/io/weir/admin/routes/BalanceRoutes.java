@@ -1,7 +1,6 @@
 package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
-import io.weir.admin.views.ViewJson;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.ControlPlane.LoadBalancing;
 import io.weir.model.ControlPlane.Rate;
@@ -18,11 +17,7 @@ record BalanceRoutes(ManagedNode node) {
     /** @param enabled whether flow events and per-connection totals are recorded */
     record StatisticsView(boolean enabled) {}
 
-    /**
-     * @param requestsPerSec the average number of new connections per second
-     * @param burst the number of new connections allowed at once
-     * @param count whether attempts or only completed handshakes are counted
-     */
+    /** A limit on new connections; see {@link Rate}. */
     record RateView(int requestsPerSec, int burst, Rate.Count count) {
 
         static RateView of(Rate rate) {
@@ -30,10 +25,7 @@ record BalanceRoutes(ManagedNode node) {
         }
     }
 
-    /**
-     * @param perSource the limit per client (per /64 for IPv6); empty (null in JSON) for no limit
-     * @param perBackend the limit per target; empty (null in JSON) for no limit
-     */
+    /** Each limit is empty if there is none. All IPv6 clients of a /64 count as one source. */
     record RateLimitsView(Optional<RateView> perSource, Optional<RateView> perBackend) {}
 
     List<Route> routes() {
@@ -47,13 +39,17 @@ record BalanceRoutes(ManagedNode node) {
                         .returns(StatisticsView.class, this::enable),
                 Route.get("rate-limits", "Get the rate limits").returns(RateLimitsView.class, _ -> limits()),
                 Route.post("rate-limits/source", "Limit new connections per client (per /64 for IPv6)")
-                        .takes(Shape.config("Rate"))
-                        .returns(RateLimitsView.class, request -> after(() -> limiting.limitSources(rate(request)))),
+                        .takes("Rate")
+                        .returns(
+                                RateLimitsView.class,
+                                request -> limitsAfter(() -> limiting.limitSources(rate(request)))),
                 Route.post("rate-limits/backend", "Limit new connections per target")
-                        .takes(Shape.config("Rate"))
-                        .returns(RateLimitsView.class, request -> after(() -> limiting.limitTargets(rate(request)))),
+                        .takes("Rate")
+                        .returns(
+                                RateLimitsView.class,
+                                request -> limitsAfter(() -> limiting.limitTargets(rate(request)))),
                 Route.delete("rate-limits", "Remove all rate limits")
-                        .returns(RateLimitsView.class, _ -> after(limiting::clear)));
+                        .returns(RateLimitsView.class, _ -> limitsAfter(limiting::clear)));
     }
 
     private LoadBalancingView view() {
@@ -72,7 +68,7 @@ record BalanceRoutes(ManagedNode node) {
         return new StatisticsView(enabled);
     }
 
-    private RateLimitsView after(Runnable change) {
+    private RateLimitsView limitsAfter(Runnable change) {
         change.run();
         return limits();
     }
@@ -81,15 +77,9 @@ record BalanceRoutes(ManagedNode node) {
         Fields fields = request.fields();
         int perSecond = fields.requiredWhole("requests-per-sec", 1, Rate.MAX);
         int burst = fields.requiredWhole("burst", 1, Rate.MAX);
-        Rate.Count count = fields.has("count") ? count(fields) : Rate.Count.ATTEMPTS;
+        Rate.Count count = fields.has("count") ? fields.oneOf("count", Rate.Count.values()) : Rate.Count.ATTEMPTS;
         fields.close();
         return new Rate(perSecond, burst, count);
-    }
-
-    private static Rate.Count count(Fields fields) {
-        List<Rate.Count> known = List.of(Rate.Count.values());
-        List<String> words = known.stream().map(ViewJson::kebab).toList();
-        return known.get(words.indexOf(fields.oneOf("count", words)));
     }
 
     private RateLimitsView limits() {

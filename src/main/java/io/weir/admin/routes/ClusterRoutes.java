@@ -2,6 +2,7 @@ package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.routes.RouteResponse.Done;
 import io.weir.admin.views.ClusterViews;
 import io.weir.admin.views.ClusterViews.ClusterNodeView;
 import io.weir.admin.views.ClusterViews.ClusterSyncView;
@@ -10,6 +11,7 @@ import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.SyncResult;
 import io.weir.model.BgpStatus;
+import io.weir.model.ControlPlane;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
@@ -22,7 +24,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Routes for the cluster, and for putting this node into standby and back into service. */
-public record ClusterRoutes(ManagedNode node, Cluster cluster) {
+public record ClusterRoutes(ManagedNode node) {
 
     public static final List<String> FACTS =
             List.of("healthy", "unhealthy", "unchecked", "circuit-open", "circuit-closed", "drained", "undrained");
@@ -31,6 +33,7 @@ public record ClusterRoutes(ManagedNode node, Cluster cluster) {
     record StandbyView(boolean standby) {}
 
     List<Route> routes() {
+        Cluster cluster = node.cluster();
         ManagedNode.Standby standby = node.standby();
         return List.of(
                 Route.get("cluster/status", "Get the cluster status")
@@ -41,14 +44,14 @@ public record ClusterRoutes(ManagedNode node, Cluster cluster) {
                 Route.delete(
                                 "cluster/nodes/{node}",
                                 "Forget a node that is dead or has left, on this node and its running peers")
-                        .with("node", "the node's name or id")
+                        .pathParameter("node", "the node's name or id")
                         .by(this::forget),
                 Route.get("cluster/sync", "Get the synchronization state of each peer")
                         .returns(ClusterSyncView.class, _ -> ClusterViews.sync(cluster.status())),
                 Route.post("cluster/sync", "Synchronize with all peers now, and wait for the result")
-                        .by(request -> RouteResponse.ok(done(cluster.synchronise(), dead()))),
+                        .returns(Done.class, _ -> synchronize()),
                 Route.post("cluster/broadcast", "Set a target's state on all nodes, overriding their checks")
-                        .takes(Shape.config("FactRequest"))
+                        .takes("FactRequest")
                         .by(this::broadcast),
                 Route.get("standby", "Whether the node is in standby")
                         .returns(StandbyView.class, _ -> new StandbyView(standby.isOn())),
@@ -56,20 +59,24 @@ public record ClusterRoutes(ManagedNode node, Cluster cluster) {
                                 "standby",
                                 "Hand the VIPs over and stay in standby, even after a reboot; 409 if no node can take over")
                         .query("force", "hand over even if no other node can take over the connections", boolean.class)
-                        .by(request -> RouteResponse.ok(standby.begin(request.flag("force"))
-                                .map(why -> new RouteResponse.Done(
-                                        false, "this node is in standby, but " + why + rebootWarning()))
-                                .orElse(new RouteResponse.Done(
-                                        true,
-                                        "this node is in standby, and the VIPs have left it" + fullNatWarning()
-                                                + rebootWarning())))),
+                        .returns(Done.class, this::enterStandby),
                 Route.delete("standby", "Leave standby").by(request -> {
                     standby.end();
                     return RouteResponse.done("this node returns to service as soon as it is ready");
                 }));
     }
 
+    private Done enterStandby(Request request) {
+        Optional<String> obstacle = node.standby().begin(request.flag("force"));
+        String result = obstacle.map(text -> "but " + text).orElse("and the VIPs have left it" + fullNatWarning());
+        if (node.standby().endsWithReboot()) {
+            result += "; the standby ends with the next reboot, because the state directory cannot be written";
+        }
+        return new Done(obstacle.isEmpty(), "this node is in standby, " + result);
+    }
+
     private RouteResponse forget(Request request) {
+        Cluster cluster = node.cluster();
         String name = request.path("node");
         List<ClusterNode> named = cluster.status().nodes().stream()
                 // Also accept "host (id)", which is how nodes are displayed when two of them have the same host name.
@@ -77,8 +84,7 @@ public record ClusterRoutes(ManagedNode node, Cluster cluster) {
                         || Set.of(name, name + " (" + one.node() + ")").contains(cluster.nameOf(one.node())))
                 .toList();
         if (named.isEmpty()) {
-            throw new HttpError(
-                    404,
+            throw HttpError.notFound(
                     "unknown-node",
                     "'weir cluster nodes' lists no node " + name
                             + "; if a seed does not answer, take it out of :seeds and run 'weir reload'");
@@ -95,58 +101,52 @@ public record ClusterRoutes(ManagedNode node, Cluster cluster) {
         String proxy = fields.requiredText("proxy", "write the name of a proxy");
         String text = fields.requiredText("target", "write " + TargetRoutes.TARGET);
         String fact = fields.oneOf("fact", FACTS);
-        String why = fields.text("why", "write a string").orElse("said by hand");
+        String reason = fields.text("why", "write a string").orElse("said by hand");
         Optional<Duration> timeout = TargetRoutes.drainTimeout(fields);
         fields.close();
         node.proxy(proxy);
         ProxyTarget target = new ProxyTarget(proxy, TargetRoutes.target(text));
-        cluster.broadcast(
-                switch (fact) {
-                    case "healthy" -> new Decision.Checked(target, true, "");
-                    case "unhealthy" -> new Decision.Checked(target, false, why);
-                    case "unchecked" -> new Decision.Unchecked(target);
-                    case "circuit-open" -> new Decision.Opened(target, true, why);
-                    case "circuit-closed" -> new Decision.Closed(target);
-                    case "drained" ->
-                        new Decision.Drained(
-                                target,
-                                timeout.orElse(
-                                        node.settings().control().drains().timeout()));
-                    default -> new Decision.Undrained(target);
-                });
+        ControlPlane.Drains drains = node.settings().control().drains();
+        Decision decision = switch (fact) {
+            case "healthy" -> new Decision.Checked(target, true, "");
+            case "unhealthy" -> new Decision.Checked(target, false, reason);
+            case "unchecked" -> new Decision.Unchecked(target);
+            case "circuit-open" -> new Decision.Opened(target, true, reason);
+            case "circuit-closed" -> new Decision.Closed(target);
+            case "drained" -> new Decision.Drained(target, timeout.orElse(drains.timeout()));
+            default -> new Decision.Undrained(target);
+        };
+        node.cluster().broadcast(decision);
         return RouteResponse.done("reported to all nodes that " + target.endpoint() + " of " + proxy + " is " + fact)
                 .about(target + " is " + fact);
     }
 
-    private Set<NodeId> dead() {
-        return cluster.status().nodes().stream()
-                .filter(node -> node.state() == ClusterNode.State.DEAD)
+    private Done synchronize() {
+        SyncResult result = node.cluster().synchronise();
+        Set<NodeId> dead = node.cluster().status().nodes().stream()
+                .filter(peer -> peer.state() == ClusterNode.State.DEAD)
                 .map(ClusterNode::node)
-                .collect(Collectors.toUnmodifiableSet());
-    }
-
-    /** Describes the result of a sync with the peers. {@code dead} includes nodes that died before the sync began. */
-    private RouteResponse.Done done(SyncResult result, Set<NodeId> dead) {
+                .collect(Collectors.toSet());
         List<String> parts = new ArrayList<>();
         if (result.isAlone()) {
             parts.add("no peer is alive, so there is nothing to compare");
-            named(parts, "dead: ", dead);
+            addPeers(parts, "dead: ", dead);
             parts.add("'weir cluster nodes' lists the known nodes");
-            return new RouteResponse.Done(dead.isEmpty(), String.join("; ", parts));
+            return new Done(dead.isEmpty(), String.join("; ", parts));
         }
-        named(parts, "in sync with ", result.agreed());
-        named(parts, "not in sync after " + SyncResult.PATIENCE.toSeconds() + " s with ", result.behind());
-        named(parts, "gone meanwhile: ", result.gone());
-        Set<NodeId> before = new HashSet<>(dead);
-        before.removeAll(result.gone());
-        named(parts, "dead: ", before);
-        return new RouteResponse.Done(
+        addPeers(parts, "in sync with ", result.agreed());
+        addPeers(parts, "not in sync after " + SyncResult.PATIENCE.toSeconds() + " s with ", result.behind());
+        addPeers(parts, "gone meanwhile: ", result.gone());
+        Set<NodeId> diedEarlier = new HashSet<>(dead);
+        diedEarlier.removeAll(result.gone());
+        addPeers(parts, "dead: ", diedEarlier);
+        return new Done(
                 result.isComplete() && dead.isEmpty(), "facts and connections compared: " + String.join("; ", parts));
     }
 
-    private void named(List<String> parts, String what, Set<NodeId> peers) {
+    private void addPeers(List<String> parts, String what, Set<NodeId> peers) {
         if (!peers.isEmpty()) {
-            parts.add(what + peers.stream().map(cluster::nameOf).sorted().collect(Collectors.joining(", ")));
+            parts.add(what + peers.stream().map(node.cluster()::nameOf).sorted().collect(Collectors.joining(", ")));
         }
     }
 
@@ -164,11 +164,5 @@ public record ClusterRoutes(ManagedNode node, Cluster cluster) {
         return bgp.vips().isEmpty() || areAllRouted
                 ? ""
                 : "; but connections in full NAT that began here get their replies through this host, and end if it goes down";
-    }
-
-    private String rebootWarning() {
-        return node.standby().endsWithReboot()
-                ? "; the standby ends with the next reboot, because the state directory cannot be written"
-                : "";
     }
 }

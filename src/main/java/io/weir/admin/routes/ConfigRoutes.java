@@ -7,6 +7,7 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -18,11 +19,7 @@ public record ConfigRoutes(ManagedNode node) {
     /** The result of a reload. In a dry run, {@code changes} lists the changes that would be made. */
     public record ReloadView(boolean success, String message, List<Change> changes) {}
 
-    /**
-     * The part of the {@code GET config} response that describes the access lists. Clients use this record to parse
-     * only that part. The JSON fields of the response are named after the configuration keys, so the record's
-     * components must have the same names.
-     */
+    /** The access lists in the response to {@code GET config}. The components are named after configuration keys. */
     public record AccessListsView(List<ProxyListsView> proxies) {
 
         /** Returns the paths of the files whose prefixes the node has loaded. */
@@ -42,16 +39,13 @@ public record ConfigRoutes(ManagedNode node) {
     List<Route> routes() {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.get("config", "Get the running configuration, without secrets")
-                .answers(Shape.config("Configuration"))
-                .by(request -> RouteResponse.ok(
-                        request.may(Route.Access.WRITE)
-                                ? ConfigCodec.tree(desired())
-                                : ConfigCodec.readOnlyTree(desired()))));
-        node.reload().ifPresent(reload -> routes.addAll(of(reload)));
+                .answers(new Shape.Config("Configuration"))
+                .by(request -> RouteResponse.ok(tree(request))));
+        node.reload().ifPresent(reload -> routes.addAll(reloadRoutes(reload)));
         return routes;
     }
 
-    private static List<Route> of(ManagedNode.Reload reload) {
+    private static List<Route> reloadRoutes(ManagedNode.Reload reload) {
         return List.of(
                 Route.post("reload", "Reload the configuration file atomically")
                         .query(DRY_RUN, "only report what would change", boolean.class)
@@ -61,7 +55,7 @@ public record ConfigRoutes(ManagedNode node) {
                         }),
                 Route.post("config", "Apply a configuration in the format of GET, until the next reload")
                         .query(DRY_RUN, "only report what would change", boolean.class)
-                        .takes(Shape.config("Configuration"))
+                        .takes("Configuration")
                         .returns(ReloadView.class, request -> {
                             Object body = request.body();
                             request.admitReload();
@@ -73,10 +67,11 @@ public record ConfigRoutes(ManagedNode node) {
         return new ReloadView(true, outcome.message(), outcome.changes());
     }
 
-    private Desired desired() {
-        return node.operations()
+    private Map<String, Object> tree(Request request) {
+        Desired desired = node.operations()
                 .status()
                 .desired()
                 .orElseThrow(() -> HttpError.unavailable("not-configured", "no configuration is applied yet"));
+        return request.may(Route.Access.WRITE) ? ConfigCodec.tree(desired) : ConfigCodec.readOnlyTree(desired);
     }
 }

@@ -9,6 +9,7 @@ import io.weir.admin.views.ViewJson;
 import io.weir.admin.views.Views.ConfigShape;
 import io.weir.model.Cidr;
 import io.weir.model.Flow;
+import io.weir.model.MappedList;
 import io.weir.model.Protocol;
 import io.weir.model.TargetName;
 import io.weir.model.TranslatedSource;
@@ -18,8 +19,10 @@ import io.weir.stats.Connections.Page;
 import io.weir.stats.Connections.Totals;
 import io.weir.stats.Cursor;
 import io.weir.stats.FailedConnection;
+import io.weir.stats.FailureLog;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -27,8 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /** Routes for the connections in the flow table. A request may scan the whole table, so only one runs at a time. */
 public record ConnectionRoutes(ManagedNode node) {
@@ -94,10 +95,7 @@ public record ConnectionRoutes(ManagedNode node) {
         }
     }
 
-    /**
-     * @param next the value of {@code ?after} for the next page; null on the last page. This field comes first in the
-     *     JSON, so that a caller can request the next page while still parsing the current one.
-     */
+    /** @param next the next page's {@code ?after}, or null. It comes first, so that a caller can prefetch that page */
     @JsonPropertyOrder("next")
     public record PageView(List<ConnectionView> connections, Optional<String> next) {}
 
@@ -141,21 +139,14 @@ public record ConnectionRoutes(ManagedNode node) {
         }
     }
 
-    /**
-     * @param omitted the number of failed connections that are missing from the list, counted since the node started.
-     *     The data path records only a limited number of failures per second.
-     */
+    /** @param omitted the failures since the node started that the data path's rate limit did not record */
     public record FailuresView(List<FailedView> connections, long omitted) {}
 
     public record CountView(long count) {}
 
     public record EndedView(long ended) {}
 
-    /**
-     * Totals over the flow table. The packet and byte counts are zero unless statistics are enabled.
-     *
-     * @param totalConnections the number of open connections
-     */
+    /** {@code totalConnections} counts open connections. Packets and bytes are zero unless statistics are enabled. */
     record ConnectionStatsView(
             long totalConnections,
             Map<String, Long> byState,
@@ -166,32 +157,34 @@ public record ConnectionRoutes(ManagedNode node) {
 
     List<Route> routes() {
         return List.of(
-                filtered(Route.get("connections", "List connections, one page at a time"))
+                listing("connections", "List connections, one page at a time")
                         .query("limit", "1 to " + LARGEST_PAGE + "; default " + PAGE, int.class)
                         .query("after", "the value of next from the previous page")
                         .returns(PageView.class, this::page),
-                filtered(Route.get(
-                                "connections/compact", "List many connections in a compact form, one page at a time"))
+                listing("connections/compact", "List many connections in a compact form, one page at a time")
                         .query("limit", "1 to " + LARGEST_COMPACT_PAGE + "; default " + LARGEST_PAGE, int.class)
                         .query("after", "the value of next from the previous page")
                         .returns(CompactPageView.class, this::compactPage),
                 filtered(Route.delete("connections", "End the matching connections"))
                         .query("all", "must be true if no filter is given", boolean.class)
                         .returns(EndedView.class, this::end),
-                filtered(Route.get("connections/failed", "List recent failed connections, newest first"))
+                listing("connections/failed", "List recent failed connections, newest first")
                         .query("limit", "1 to " + LARGEST_PAGE + "; default " + PAGE, int.class)
                         .returns(FailuresView.class, this::failed),
-                filtered(Route.get("connections/count", "Count connections, including closing ones"))
+                listing("connections/count", "Count connections, including closing ones")
                         .returns(
                                 CountView.class,
                                 request -> new CountView(totals(request).connections())),
-                filtered(Route.get("connections/stats", "Get connection counts by state, and their traffic"))
+                listing("connections/stats", "Get connection counts by state, and their traffic")
                         .returns(ConnectionStatsView.class, request -> view(totals(request))));
     }
 
+    private static Route listing(String path, String summary) {
+        return filtered(Route.get(path, summary).needs(Access.CLIENTS));
+    }
+
     private static Route filtered(Route route) {
-        return (route.access() == Access.READ ? route.needs(Access.CLIENTS) : route)
-                .query("proxy", "filter by proxy")
+        return route.query("proxy", "filter by proxy")
                 .query("target", "filter by target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports")
                 .query("client", "filter by client prefix")
                 .query("protocol", "tcp or udp", Protocol.class)
@@ -210,11 +203,11 @@ public record ConnectionRoutes(ManagedNode node) {
     }
 
     private static <E extends Enum<E>> E constant(E[] all, String text) {
+        List<String> words = MappedList.of(List.of(all), ViewJson::kebab);
         return Arrays.stream(all)
                 .filter(one -> ViewJson.kebab(one).equalsIgnoreCase(text))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("write one of "
-                        + Arrays.stream(all).map(ViewJson::kebab).collect(Collectors.joining(", "))));
+                .orElseThrow(() -> new IllegalArgumentException("write one of " + String.join(", ", words)));
     }
 
     private synchronized <T> T oneAtATime(Supplier<T> walk) {
@@ -226,11 +219,9 @@ public record ConnectionRoutes(ManagedNode node) {
         Optional<Cursor> after = request.query("after", Cursor::parse);
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
         Page page = oneAtATime(() -> node.connections().list(filter, after, limit));
-        return new PageView(
-                IntStream.range(0, page.connections().size())
-                        .mapToObj(i -> view(page.connections().get(i), page.source(i)))
-                        .toList(),
-                page.next().map(Cursor::toString));
+        List<ConnectionView> views = new ArrayList<>(page.connections().size());
+        page.connections().forEach(entry -> views.add(view(entry, page.source(views.size()))));
+        return new PageView(views, page.next().map(Cursor::toString));
     }
 
     private CompactPageView compactPage(Request request) {
@@ -248,13 +239,11 @@ public record ConnectionRoutes(ManagedNode node) {
             throw HttpError.invalid("?state", "a failed connection has no state; leave it out");
         }
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
-        List<FailedConnection> latest =
-                oneAtATime(() -> node.diagnosis().failures().latest(filter, limit));
-        return new FailuresView(
-                latest.stream()
-                        .map(failed -> FailedView.of(failed, node.diagnosis()))
-                        .toList(),
-                node.diagnosis().failures().omitted());
+        FailureLog log = node.diagnosis().failures();
+        List<FailedView> views = oneAtATime(() -> log.latest(filter, limit)).stream()
+                .map(failed -> FailedView.of(failed, node.diagnosis()))
+                .toList();
+        return new FailuresView(views, log.omitted());
     }
 
     static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {

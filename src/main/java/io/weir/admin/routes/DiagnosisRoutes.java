@@ -3,7 +3,6 @@ package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
@@ -77,10 +76,8 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
     }
 
     /**
-     * The heartbeat event of a trace. The CLI parses every trace event into this record, to find out whether the event
-     * is a heartbeat.
-     *
-     * @param omitted the number of packets that were skipped so far; empty if the event is not a heartbeat
+     * The heartbeat event of a trace, with the number of packets that were skipped so far. The CLI parses every event
+     * into this record; {@code omitted} is empty for other events.
      */
     public record OmittedView(Optional<Long> omitted) {}
 
@@ -92,13 +89,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                         .query("vip", "the address and port that the client connects to")
                         .query("udp", "true for UDP", boolean.class)
                         .query("sni", "the server name in the TLS hello")
-                        .returns(
-                                Explanation.class,
-                                request -> node.diagnosis()
-                                        .explain(
-                                                question(request),
-                                                node.cluster()::nameOf,
-                                                node.rebalances()::steering)),
+                        .returns(Explanation.class, this::explain),
                 Route.post("trace", "Trace packets as server-sent events; the event 'omitted' counts skipped packets")
                         .query("client", "filter by client prefix")
                         .query("proxy", "filter by proxy")
@@ -107,7 +98,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                         .by(this::trace));
     }
 
-    private static Question question(Request request) {
+    private Explanation explain(Request request) {
         Endpoint client = request.query("client", TargetName::address)
                 .orElseThrow(() -> HttpError.invalid("?client", "is missing; write the client's address"));
         Endpoint vip = request.query("vip", Endpoint::parse)
@@ -117,12 +108,13 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                     "?vip",
                     "the client and the VIP are of different address families; give both as IPv4 or both as IPv6");
         }
-        return new Question(
+        Question question = new Question(
                 request.flag("udp") ? Protocol.UDP : Protocol.TCP,
                 client.address(),
                 Optional.of(client.port()).filter(_ -> client.hasPort()),
                 new Flow.Peer(vip.address(), vip.port()),
                 request.query("sni", SniRoute::normalised));
+        return node.diagnosis().explain(question, node.cluster()::nameOf, node.rebalances()::steering);
     }
 
     private RouteResponse trace(Request request) {
@@ -134,18 +126,10 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         target.ifPresent(this::requireTarget);
         Inspection.Filter filter = new Inspection.Filter(request.query("client", Cidr::parse), number.get(), target);
         return RouteResponse.ok((RouteResponse.Stream) response -> {
-            try (Inspection.Trace trace = node.diagnosis()
-                    .inspection()
-                    .trace(filter)
-                    .orElseThrow(() ->
-                            new HttpError(409, "not-now", "another trace is running on this node; stop it first"))) {
-                response.setContentType("text/event-stream");
-                response.setHeader("X-Accel-Buffering", "no");
-                pump(trace, () -> number.get().equals(filter.proxy()), response.getOutputStream());
-            } catch (IOException gone) {
-                // The client disconnected, which ends the trace.
-            } catch (InterruptedException stopped) {
-                Thread.currentThread().interrupt();
+            Optional<Inspection.Trace> started = node.diagnosis().inspection().trace(filter);
+            try (Inspection.Trace trace = started.orElseThrow(
+                    () -> HttpError.notNow("another trace is running on this node; stop it first"))) {
+                pump(trace, () -> number.get().equals(filter.proxy()), EventStreams.begin(response));
             }
         });
     }
@@ -154,18 +138,11 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         if (node.operations().status().targets().values().stream()
                 .noneMatch(known -> known.address().equals(wanted.address())
                         && (!known.hasPort() || !wanted.hasPort() || known.port() == wanted.port()))) {
-            throw new RefusedException(
-                    RefusedException.Reason.UNKNOWN_TARGET,
-                    "there is no target " + wanted + "; 'weir status' lists them");
+            throw HttpError.notFound("unknown-target", "there is no target " + wanted + "; 'weir status' lists them");
         }
     }
 
-    /**
-     * Streams traced packets to the HTTP client.
-     *
-     * @param hasProxy whether the traced proxy still exists. The trace ends when the proxy is removed, because a new
-     *     proxy with the same name would have another ID.
-     */
+    /** Ends when the traced proxy is removed, because a new proxy with the same name would have another ID. */
     private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
             throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();

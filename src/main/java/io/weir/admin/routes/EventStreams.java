@@ -23,11 +23,11 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 
 /**
  * Streams server-sent events (text/event-stream). Each client has a bounded queue. A client that is too slow is
@@ -74,14 +74,12 @@ public final class EventStreams implements AutoCloseable {
     }
 
     /** Starts a thread that records recent events. The thread also discards the queues of stalled clients. */
-    public void remember() {
-        Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
+    public void startRecording() {
+        Sources sources = new Sources(EventView.REMEMBERED);
         Thread.ofPlatform().daemon().name("weir-admin-events").start(() -> {
             try (sources) {
                 while (!closed) {
-                    sources.next().stream()
-                            .filter(event -> EventView.REMEMBERED.contains(event.kind()))
-                            .forEach(recent::add);
+                    sources.next().forEach(recent::add);
                     backlogs.forEach(RouteBacklog::collect);
                 }
             } catch (InterruptedException stopped) {
@@ -91,9 +89,8 @@ public final class EventStreams implements AutoCloseable {
     }
 
     private RouteResponse.Stream stream(Request request) {
-        Set<String> kinds = request.query("kinds")
-                .map(text -> new TreeSet<>(List.of(text.split(","))))
-                .orElseGet(() -> new TreeSet<>(EventView.COMMON));
+        List<String> kinds =
+                request.query("kinds").map(text -> List.of(text.split(","))).orElse(EventView.COMMON);
         if (kinds.isEmpty() || !EventView.KINDS.containsAll(kinds)) {
             throw HttpError.invalid("?kinds", "the kinds are " + String.join(", ", EventView.KINDS));
         }
@@ -107,21 +104,16 @@ public final class EventStreams implements AutoCloseable {
         return response -> write(response, kinds);
     }
 
-    private void write(HttpServletResponse response, Set<String> kinds) {
+    private void write(HttpServletResponse response, List<String> kinds) throws IOException, InterruptedException {
         if (open.incrementAndGet() > STREAMS) {
             open.decrementAndGet();
             throw HttpError.unavailable(
                     "too-many-streams", "more than " + STREAMS + " event streams are open; close one");
         }
         try (Sources sources = new Sources(kinds)) {
-            response.setContentType("text/event-stream");
+            OutputStream out = begin(response);
             response.setCharacterEncoding("UTF-8");
-            response.setHeader("X-Accel-Buffering", "no"); // stops HTTP proxies from buffering the events
-            pump(response.getOutputStream(), sources, kinds);
-        } catch (IOException gone) {
-            // The client disconnected, or read nothing until the idle timeout.
-        } catch (InterruptedException stopped) {
-            Thread.currentThread().interrupt();
+            pump(out, sources);
         } finally {
             open.decrementAndGet();
         }
@@ -131,28 +123,25 @@ public final class EventStreams implements AutoCloseable {
     private final class Sources implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(QUEUE_SIZE);
+        private final Set<String> kinds;
         private final RouteBacklog routes;
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /**
-         * Events that are held back until all pending route changes are sent. An event may be the result of a route
-         * change, and the client must see the cause before the result.
-         */
+        /** Events that wait until all pending route changes are sent, so that a cause comes before its result. */
         private final List<Notice> held = new ArrayList<>();
 
-        Sources(Set<String> kinds) {
+        Sources(List<String> kinds) {
+            this.kinds = Set.copyOf(kinds);
             routes = new RouteBacklog(
-                    kinds.contains(EventView.ROUTES)
-                            ? node.operations().proxies().subscribeRoutes(QUEUE_SIZE)
-                            : new Feed<List<RouteChange>>().subscribe(1));
-            names = kinds.contains(EventView.DNS)
-                    ? node.operations().dns().subscribe(QUEUE_SIZE)
-                    : new Feed<NameStatus>().subscribe(1);
-            flows = kinds.contains(EventView.CONNECTIONS)
-                    ? node.stats().subscribeWithSources(QUEUE_SIZE)
-                    : new Feed<Sourced<FlowEvent>>().subscribe(1);
+                    subscribeIfWanted(EventView.ROUTES, node.operations().proxies()::subscribeRoutes));
+            names = subscribeIfWanted(EventView.DNS, node.operations().dns()::subscribe);
+            flows = subscribeIfWanted(EventView.CONNECTIONS, node.stats()::subscribeWithSources);
             backlogs.add(routes);
+        }
+
+        private <T> Subscription<T> subscribeIfWanted(String kind, IntFunction<Subscription<T>> subscribe) {
+            return kinds.contains(kind) ? subscribe.apply(QUEUE_SIZE) : new Feed<T>().subscribe(1);
         }
 
         /** Returns the next batch of events. If there are none, waits for up to one polling interval. */
@@ -169,6 +158,7 @@ public final class EventStreams implements AutoCloseable {
             }
             names.take(BATCH).forEach(next -> views.add(EventView.of(next)));
             flows.take(QUEUE_SIZE).forEach(next -> views.add(EventView.of(next)));
+            views.removeIf(view -> !kinds.contains(view.kind()));
             return views;
         }
 
@@ -186,15 +176,13 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    private void pump(OutputStream out, Sources sources, Set<String> kinds) throws IOException, InterruptedException {
+    private void pump(OutputStream out, Sources sources) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = admitted();
         send(out, ": weir\n\n");
         long last = System.nanoTime();
         while (isAuthorized.getAsBoolean()) {
             StringBuilder text = new StringBuilder();
-            sources.next().stream()
-                    .filter(next -> kinds.contains(next.kind()))
-                    .forEach(next -> text.append(event(next.kind(), next)));
+            sources.next().forEach(next -> text.append(event(next.kind(), next)));
             if (sources.hasLost()) {
                 dropped.incrementAndGet();
                 send(out, text + "event: dropped\ndata: {\"reason\":\"read too slowly: events were lost\"}\n\n");
@@ -214,6 +202,12 @@ public final class EventStreams implements AutoCloseable {
     BooleanSupplier admitted() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;
+    }
+
+    static OutputStream begin(HttpServletResponse response) throws IOException {
+        response.setContentType("text/event-stream");
+        response.setHeader("X-Accel-Buffering", "no"); // stops HTTP proxies from buffering the events
+        return response.getOutputStream();
     }
 
     static String event(String name, Object view) {
@@ -241,10 +235,7 @@ public final class EventStreams implements AutoCloseable {
 
         private static final int KEPT = 100;
 
-        /**
-         * The number of route change events to keep. They have their own limit, because one reload can change
-         * thousands of routes, and those events would evict all others.
-         */
+        /** Route changes have their own limit, because one reload can cause thousands, which would evict the rest. */
         private static final int KEPT_ROUTES = 20;
 
         private final Deque<EventView> latest = new ArrayDeque<>();
@@ -273,10 +264,7 @@ public final class EventStreams implements AutoCloseable {
      */
     static final class RouteBacklog implements AutoCloseable {
 
-        /**
-         * The maximum number of unsent route changes. A longer backlog is discarded when the next change arrives. The
-         * backlog must be limited because each unsent change keeps an old configuration in memory.
-         */
+        /** Unsent changes keep old configurations in memory, so a longer backlog is discarded at the next change. */
         static final int MAX_BEHIND = 32_768;
 
         private final Subscription<List<RouteChange>> subscription;

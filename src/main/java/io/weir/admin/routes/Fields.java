@@ -2,16 +2,19 @@ package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
 import io.weir.admin.HttpError.Detail;
+import io.weir.admin.views.ViewJson;
+import io.weir.model.MappedList;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /** Reads the fields of a small request body one by one. {@link #close} reports all errors and unknown fields. */
 final class Fields {
 
-    private final Map<String, Object> left = new HashMap<>();
+    private final Map<String, Object> unread = new HashMap<>();
     private final List<Detail> errors = new ArrayList<>();
     private final List<String> known = new ArrayList<>();
 
@@ -19,17 +22,17 @@ final class Fields {
         if (!(body instanceof Map<?, ?> map)) {
             throw HttpError.invalid("", "the body must be an object such as {\"key\": \"value\"}");
         }
-        map.forEach((key, value) -> left.put(String.valueOf(key), value));
+        map.forEach((key, value) -> unread.put(String.valueOf(key), value));
     }
 
     private Optional<Object> take(String name) {
         known.add(name);
-        return Optional.ofNullable(left.remove(name)).filter(value -> !(value instanceof Optional<?>));
+        return Optional.ofNullable(unread.remove(name)).filter(value -> !(value instanceof Optional<?>));
     }
 
     /** Whether the body has this field and it has not been read yet. */
     boolean has(String name) {
-        return left.containsKey(name);
+        return unread.containsKey(name);
     }
 
     /** Reads a required boolean. If it is missing or invalid, records an error and returns false. */
@@ -53,7 +56,7 @@ final class Fields {
 
     /** Reads a required string. If it is missing or invalid, records an error and returns "". */
     String requiredText(String name, String allowed) {
-        if (!left.containsKey(name)) {
+        if (!unread.containsKey(name)) {
             known.add(name);
             errors.add(new Detail(name, "is missing; " + allowed));
             return "";
@@ -72,6 +75,11 @@ final class Fields {
         return words.contains(word) ? word : words.getFirst();
     }
 
+    <E extends Enum<E>> E oneOf(String name, E[] constants) {
+        List<String> words = MappedList.of(List.of(constants), ViewJson::kebab);
+        return constants[words.indexOf(oneOf(name, words))];
+    }
+
     /** Reads a non-empty list of strings. */
     List<String> texts(String name, String allowed) {
         if (take(name).orElse("") instanceof List<?> list
@@ -85,21 +93,18 @@ final class Fields {
 
     Optional<Long> whole(String name, long min, long max) {
         Optional<Object> value = take(name);
-        if (value.isEmpty()) {
-            return Optional.empty();
-        }
-        boolean whole = value.get() instanceof Integer || value.get() instanceof Long;
-        long number = whole ? ((Number) value.get()).longValue() : min - 1;
-        if (number < min || number > max) {
+        Optional<Long> number = value.filter(found -> found instanceof Integer || found instanceof Long)
+                .map(found -> ((Number) found).longValue())
+                .filter(found -> found >= min && found <= max);
+        if (value.isPresent() && number.isEmpty()) {
             errors.add(new Detail(name, "write a whole number, " + min + " to " + max));
-            return Optional.empty();
         }
-        return Optional.of(number);
+        return number;
     }
 
     /** Reads a required integer. If it is missing or invalid, records an error and returns {@code min}. */
     int requiredWhole(String name, int min, int max) {
-        if (!left.containsKey(name)) {
+        if (!unread.containsKey(name)) {
             errors.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));
         }
         return whole(name, min, max).map(Long::intValue).orElse(min);
@@ -107,10 +112,9 @@ final class Fields {
 
     /** @throws HttpError listing all errors, if there were any */
     void close() {
-        left.keySet().stream()
-                .sorted()
-                .forEach(name ->
-                        errors.add(new Detail(name, "unknown key; the known ones are " + String.join(", ", known))));
+        for (String name : new TreeSet<>(unread.keySet())) {
+            errors.add(new Detail(name, "unknown key; the known ones are " + String.join(", ", known)));
+        }
         if (!errors.isEmpty()) {
             throw HttpError.invalid(errors);
         }

@@ -18,7 +18,7 @@ record InterfaceRoutes(ManagedNode node) {
                         .answers(Shape.listOf(InterfaceView.class))
                         .by(this::attach),
                 Route.delete("interfaces/{name}", "Detach the data path from an interface")
-                        .with("name", "the interface's name")
+                        .pathParameter("name", "the interface's name")
                         .by(this::detach));
     }
 

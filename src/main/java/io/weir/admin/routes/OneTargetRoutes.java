@@ -12,10 +12,11 @@ import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
 import io.weir.model.TargetSource;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /** HTTP routes that change one target of a proxy's default group. Each change creates a configuration revision. */
@@ -23,92 +24,78 @@ record OneTargetRoutes(ManagedNode node) {
 
     private static final String PATH = "proxies/{name}/targets/{target}";
 
+    private interface Edit {
+        void apply(Request request, Proxy proxy, List<Target> targets);
+    }
+
     List<Route> routes() {
         return Stream.of(
                         weighted(Route.post(PATH, "Add a target, as a revision"))
-                                .by(request -> change(request, this::added)),
+                                .by(request -> change(request, this::add)),
                         weighted(Route.put(PATH, "Change a target's weight, as a revision"))
-                                .by(request -> change(request, this::reweighted)),
+                                .by(request -> change(request, this::setWeight)),
                         Route.delete(PATH, "Remove a target, as a revision")
-                                .by(request -> change(request, this::removed)))
-                .map(route -> route.with("target", "the target as written in the file, or its :name")
+                                .by(request -> change(request, this::remove)))
+                .map(route -> route.pathParameter("target", "the target as written in the file, or its :name")
                         .answers(Shape.of(RevisionRoutes.RevisionResultView.class)))
                 .toList();
     }
 
     private static Route weighted(Route route) {
-        return route.query(
-                "weight",
-                "0 to " + Target.MAX_WEIGHT + "; a new target defaults to the weight of the others",
-                int.class);
+        String meaning = "0 to " + Target.MAX_WEIGHT + "; a new target defaults to the weight of the others";
+        return route.query("weight", meaning, int.class);
     }
 
-    private RouteResponse change(Request request, BiFunction<Request, Proxy, List<Target>> targets) {
+    private RouteResponse change(Request request, Edit edit) {
         String name = request.path("name");
         return RevisionRoutes.answer(RevisionRoutes.of(node).change(before -> {
             Proxy proxy = before.proxies().stream()
                     .filter(one -> one.name().equals(name))
                     .findFirst()
                     .orElseThrow(() -> RefusedException.unknownProxy(name));
-            List<Target> next = targets.apply(request, proxy);
+            List<Target> next = new ArrayList<>(proxy.defaultGroup().targets());
+            edit.apply(request, proxy, next);
             if (next.isEmpty() || next.size() > Group.MAX_TARGETS) {
-                throw HttpError.invalid(
-                        "",
-                        "a proxy has 1 to " + Group.MAX_TARGETS + " targets, and '" + name + "' would have "
-                                + next.size());
+                String limit = "a proxy has 1 to " + Group.MAX_TARGETS + " targets";
+                throw HttpError.invalid("", limit + ", and '" + name + "' would have " + next.size());
             }
-            Proxy changed = proxy.withDefaultGroup(proxy.defaultGroup().withTargets(next));
-            return new Desired(
-                    before.proxies().stream()
-                            .map(one -> one.name().equals(name) ? changed : one)
-                            .toList(),
-                    before.settings());
+            Proxy changed = proxy.withDefaultGroup(proxy.defaultGroup().withTargets(List.copyOf(next)));
+            List<Proxy> proxies = new ArrayList<>(before.proxies());
+            proxies.replaceAll(one -> one.name().equals(name) ? changed : one);
+            return new Desired(proxies, before.settings());
         }));
     }
 
-    private List<Target> added(Request request, Proxy proxy) {
-        List<Target> others = proxy.defaultGroup().targets();
+    private void add(Request request, Proxy proxy, List<Target> targets) {
         Target target = parsed(request.path("target"), proxy);
         node.requireKnownFiles(Stream.of(target));
-        if (others.stream().anyMatch(other -> other.destination().equals(target.destination()))) {
-            throw new HttpError(
-                    409,
-                    "duplicate-name",
-                    "proxy '" + proxy.name() + "' has " + target.destination().text() + " already");
+        if (targets.stream().anyMatch(other -> other.destination().equals(target.destination()))) {
+            String text = target.destination().text();
+            throw new HttpError(409, "duplicate-name", "proxy '" + proxy.name() + "' has " + text + " already");
         }
-        int weight = weight(request)
-                .or(() -> Optional.of(others.getFirst().weight())
-                        .filter(first -> others.stream().allMatch(other -> other.weight() == first)))
-                .orElseThrow(() -> HttpError.invalid(
-                        "",
-                        "the targets of '" + proxy.name() + "' have different weights: give the new target a weight"));
-        return Stream.concat(others.stream(), Stream.of(new Target(target.destination(), weight, target.healthCheck())))
-                .toList();
+        int common = targets.getFirst().weight();
+        if (weight(request).isEmpty() && targets.stream().anyMatch(other -> other.weight() != common)) {
+            throw HttpError.invalid(
+                    "", "the targets of '" + proxy.name() + "' have different weights: give the new target a weight");
+        }
+        targets.add(new Target(target.destination(), weight(request).orElse(common), target.healthCheck()));
     }
 
-    private List<Target> reweighted(Request request, Proxy proxy) {
-        Target named = named(request, proxy);
-        Target next = new Target(
-                named.destination(),
-                weight(request).orElseThrow(() -> HttpError.invalid("?weight", "is missing")),
-                named.healthCheck());
-        return proxy.defaultGroup().targets().stream()
-                .map(target -> target.equals(named) ? next : target)
-                .toList();
+    private void setWeight(Request request, Proxy proxy, List<Target> targets) {
+        Target target = find(request, proxy);
+        int weight = weight(request).orElseThrow(() -> HttpError.invalid("?weight", "is missing"));
+        Collections.replaceAll(targets, target, new Target(target.destination(), weight, target.healthCheck()));
     }
 
-    private List<Target> removed(Request request, Proxy proxy) {
-        Target named = named(request, proxy);
-        return proxy.defaultGroup().targets().stream()
-                .filter(target -> !target.equals(named))
-                .toList();
+    private void remove(Request request, Proxy proxy, List<Target> targets) {
+        targets.removeIf(find(request, proxy)::equals);
     }
 
     private static Optional<Integer> weight(Request request) {
         return request.wholeQuery("weight", 0, Target.MAX_WEIGHT);
     }
 
-    private Target named(Request request, Proxy proxy) {
+    private Target find(Request request, Proxy proxy) {
         String text = request.path("target");
         String canonical = canonical(text, proxy);
         Group group = proxy.defaultGroup();
@@ -116,19 +103,15 @@ record OneTargetRoutes(ManagedNode node) {
                 .filter(target -> target.destination().text().equalsIgnoreCase(canonical)
                         || group.options(target).name().equals(Optional.of(text)))
                 .findFirst()
-                .orElseThrow(() -> discovered(canonical, proxy)
-                        .orElseGet(() -> new HttpError(
-                                404,
+                .orElseThrow(() -> errorIfDiscovered(canonical, proxy)
+                        .orElseGet(() -> HttpError.notFound(
                                 "unknown-target",
                                 "the :default-target of '" + proxy.name() + "' has no " + text
                                         + ": write it as 'weir history current' does")));
     }
 
-    /**
-     * Returns an error if the target was discovered from a file or SRV records, because the API cannot change such a
-     * target. The error is not a 404, because {@code --if-needed} would treat a 404 as success.
-     */
-    private Optional<HttpError> discovered(String target, Proxy proxy) {
+    /** The API cannot change a discovered target. A 404 would be wrong: {@code --if-needed} treats it as success. */
+    private Optional<HttpError> errorIfDiscovered(String target, Proxy proxy) {
         return node.operations().proxies().find(proxy.name()).stream()
                 .flatMap(status -> status.targets().stream())
                 .filter(status -> status.endpoint().map(Endpoint::toString).equals(Optional.of(target)))
@@ -149,14 +132,11 @@ record OneTargetRoutes(ManagedNode node) {
                 .getFirst();
     }
 
-    /**
-     * Normalizes a target's address, so that a lookup finds the target however its address is written. For example,
-     * "10.0.0.1:any" and "10.0.0.1" name the same target.
-     */
+    /** Normalizes a target's address: "10.0.0.1:any" and "10.0.0.1" name the same target. */
     private String canonical(String text, Proxy proxy) {
         try {
             return parsed(text.replaceFirst(":any$", ""), proxy).destination().text();
-        } catch (HttpError name) {
+        } catch (HttpError notAnAddress) {
             return text;
         }
     }

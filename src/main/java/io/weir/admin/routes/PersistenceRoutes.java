@@ -14,7 +14,14 @@ public record PersistenceRoutes(ManagedNode node) {
     private static final int MAX_LISTED = 100_000;
 
     /** @param expiresSec seconds until the entry expires, unless a connection of the client renews it */
-    public record StoredClientView(String group, String client, String server, long expiresSec) {}
+    public record StoredClientView(String group, String client, String server, long expiresSec) {
+
+        static StoredClientView of(Persistence.Entry entry) {
+            long expiresSec = entry.left().toSeconds();
+            return new StoredClientView(
+                    entry.group(), entry.client().toString(), entry.server().toString(), expiresSec);
+        }
+    }
 
     /** @param count the number of matching entries, including those beyond the limit */
     public record StoredClientsView(int count, List<StoredClientView> clients) {}
@@ -45,14 +52,7 @@ public record PersistenceRoutes(ManagedNode node) {
         List<Persistence.Entry> entries = node.persistence().list(filter);
         return new StoredClientsView(
                 entries.size(),
-                entries.stream()
-                        .limit(limit)
-                        .map(entry -> new StoredClientView(
-                                entry.group(),
-                                entry.client().toString(),
-                                entry.server().toString(),
-                                entry.left().toSeconds()))
-                        .toList());
+                entries.stream().limit(limit).map(StoredClientView::of).toList());
     }
 
     private ClearedView clear(Request request) {
@@ -70,8 +70,8 @@ public record PersistenceRoutes(ManagedNode node) {
     private static Optional<IpAddress> address(Request request, String name) {
         try {
             return request.query(name).map(IpAddress::parse);
-        } catch (IllegalArgumentException none) {
-            throw HttpError.invalid("?" + name, none.getMessage() + "; write an address without a port");
+        } catch (IllegalArgumentException invalid) {
+            throw HttpError.invalid("?" + name, invalid.getMessage() + "; write an address without a port");
         }
     }
 }

@@ -3,6 +3,8 @@ package io.weir.admin.routes;
 import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.views.TargetViews;
+import io.weir.api.Dns;
 import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -10,10 +12,10 @@ import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.HealthCheck.Type;
 import io.weir.model.IpAddress;
+import io.weir.model.MappedList;
 import io.weir.probe.CheckResult;
 import io.weir.probe.NameStatus;
 import io.weir.probe.Probe;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +28,6 @@ public record ProbeRoutes(ManagedNode node) {
     /**
      * @param made false if this host could not run the check; the target's health is then unknown
      * @param latencyMs the check's duration; null if it did not run
-     * @param message a human-readable result
      */
     public record CheckView(boolean made, boolean success, Optional<Double> latencyMs, String message) {}
 
@@ -47,22 +48,19 @@ public record ProbeRoutes(ManagedNode node) {
             List<String> refused) {}
 
     List<Route> routes() {
+        Dns dns = node.operations().dns();
         return List.of(
                 Route.post("health/{proxy}/{target}/check", "Check a target now and apply the result")
-                        .with("target", TargetRoutes.TARGET)
+                        .pathParameter("target", TargetRoutes.TARGET)
                         .returns(CheckView.class, this::check),
                 Route.get("dns", "List the host names of targets and their addresses")
-                        .returnsList(
-                                NameView.class,
-                                _ -> node.operations().dns().list().stream()
-                                        .map(ProbeRoutes::view)
-                                        .toList())
+                        .returnsList(NameView.class, _ -> MappedList.of(dns.list(), ProbeRoutes::view))
                         .withRowMemory(),
                 Route.post("dns/{hostname}/resolve", "Resolve a host name now")
-                        .with("hostname", "a target's host name")
+                        .pathParameter("hostname", "a target's host name")
                         .returns(NameView.class, this::resolve),
                 Route.post("checks", "Check any address once, without applying the result")
-                        .takes(Shape.config("CheckRequest"))
+                        .takes("CheckRequest")
                         .answers(Shape.of(CheckView.class))
                         .by(this::checkOnce));
     }
@@ -70,29 +68,19 @@ public record ProbeRoutes(ManagedNode node) {
     private CheckView check(Request request) {
         String proxy = request.path("proxy");
         node.proxy(proxy);
-        return view(node.operations()
-                .health()
-                .checkNow(proxy, TargetRoutes.target(request.path("target")))
-                .toCompletableFuture()
-                .join());
+        var result = node.operations().health().checkNow(proxy, TargetRoutes.target(request.path("target")));
+        return view(result.toCompletableFuture().join());
     }
 
     private static CheckView view(CheckResult result) {
-        return switch (result) {
-            case CheckResult.Passed passed -> new CheckView(true, true, millis(passed.latency()), passed.message());
-            case CheckResult.Failed failed -> new CheckView(true, false, millis(failed.latency()), failed.message());
-            case CheckResult.NotMade none -> new CheckView(false, false, Optional.empty(), none.message());
-        };
-    }
-
-    private static Optional<Double> millis(Duration latency) {
-        return Optional.of(latency.toNanos() / 1000 / 1e3);
+        Optional<Double> latency = TargetViews.durationMs(result);
+        return new CheckView(latency.isPresent(), result instanceof CheckResult.Passed, latency, result.message());
     }
 
     private NameView resolve(Request request) {
         String host = request.path("hostname");
         if (node.operations().dns().find(host).isEmpty()) {
-            throw new HttpError(404, "unknown-name", "no target has the name " + host);
+            throw HttpError.notFound("unknown-name", "no target has the name " + host);
         }
         return view(
                 node.operations().dns().resolveNow(host).toCompletableFuture().join());
@@ -143,14 +131,12 @@ public record ProbeRoutes(ManagedNode node) {
     }
 
     private static Optional<String> text(Map<Object, Object> keys, String name) {
-        Object value = keys.remove(name);
-        if (value == null || value instanceof Optional<?>) {
-            return Optional.empty();
-        }
-        if (value instanceof String text) {
-            return Optional.of(text);
-        }
-        throw HttpError.invalid(name, "write a string");
+        return switch (keys.remove(name)) {
+            case null -> Optional.empty();
+            case Optional<?> _ -> Optional.empty(); // a JSON null
+            case String text -> Optional.of(text);
+            default -> throw HttpError.invalid(name, "write a string");
+        };
     }
 
     /** Returns the target's configured health check, even if health checks are disabled. */

@@ -1,13 +1,14 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.ProxyView;
+import io.weir.api.Proxies;
 import io.weir.config.ConfigParts;
 import io.weir.config.setup.BackendDraft;
 import io.weir.config.setup.TunnelPath;
+import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.Heap;
 import io.weir.model.HeapNeed;
@@ -21,13 +22,12 @@ import java.util.Optional;
 record ProxyRoutes(ManagedNode node) {
 
     List<Route> routes() {
+        Proxies proxies = node.operations().proxies();
         return List.of(
                 Route.get("proxies", "List the proxies in configuration order")
-                        .returnsList(
-                                ProxyView.class,
-                                _ -> MappedList.of(node.operations().proxies().list(), Views::of)),
+                        .returnsList(ProxyView.class, _ -> MappedList.of(proxies.list(), Views::of)),
                 Route.post("proxies", "Add a proxy")
-                        .takes(Shape.config("Proxy"))
+                        .takes("Proxy")
                         .creates(Shape.of(ProxyView.class))
                         .by(this::add),
                 Route.get("proxies/{name}", "Get a proxy")
@@ -39,10 +39,10 @@ record ProxyRoutes(ManagedNode node) {
                 Route.delete("proxies/{name}", "Remove a proxy; its established connections continue")
                         .by(this::remove),
                 Route.put("proxies/{name}/targets", "Replace a proxy's default targets")
-                        .takes(Shape.config("Targets"))
+                        .takes("Targets")
                         .returns(ProxyView.class, this::replaceTargets),
                 Route.put("proxies/{name}/weights/{target}", "Change the weight of one target")
-                        .with("target", "the target's destination as the API lists it, or its :name")
+                        .pathParameter("target", "the target's destination as the API lists it, or its :name")
                         .query("weight", "0 to " + Target.MAX_WEIGHT, int.class)
                         .query("source", "the source route that has the target")
                         .query("sni-hostname", "the SNI route that has the target")
@@ -58,9 +58,9 @@ record ProxyRoutes(ManagedNode node) {
     private BackendView backend(String name) {
         Proxy proxy = node.proxy(name).proxy();
         BackendDraft draft = BackendDraft.of(proxy, TunnelPath.fromThisHost(proxy, node.settings()))
-                .orElseThrow(() -> new HttpError(409, "not-now", BackendDraft.notDsrMessage(name)));
+                .orElseThrow(() -> HttpError.notNow(BackendDraft.notDsrMessage(name)));
         draft.missingSendersError().ifPresent(message -> {
-            throw new HttpError(409, "not-now", message);
+            throw HttpError.notNow(message);
         });
         return new BackendView(draft.unitName(), draft.unit(), draft.commands());
     }
@@ -87,7 +87,7 @@ record ProxyRoutes(ManagedNode node) {
         String name = request.path("name");
         node.proxy(name);
         Optional<Source> source = request.query("source").map(ConfigParts::source);
-        Optional<String> hostname = request.query("sni-hostname").map(ConfigCodec::sniHostname);
+        Optional<String> hostname = request.query("sni-hostname").map(ConfigParts::sniHostname);
         if (source.isPresent() && hostname.isPresent()) {
             throw HttpError.invalid("?source", "write either source or sni-hostname");
         }
@@ -105,12 +105,7 @@ record ProxyRoutes(ManagedNode node) {
         return find(name);
     }
 
-    /**
-     * Parses the targets in the request body.
-     *
-     * @param replaced the number of existing targets that the new targets replace
-     * @throws HttpError if the targets are invalid, or would not fit into the heap
-     */
+    /** Parses the targets in the request body. {@code replaced} is the number of existing targets that they replace. */
     static Group group(ManagedNode node, Request request, Proxy owner, int replaced) {
         Group group = ConfigParts.group(request.body(), node.settings(), owner);
         node.requireKnownFiles(group.targets().stream());
@@ -121,18 +116,13 @@ record ProxyRoutes(ManagedNode node) {
     }
 
     /**
-     * Refuses to add proxies, routes or targets that would not fit into the heap. Without this check, repeated requests
-     * could grow the configuration without bound, whereas a configuration file has a size limit.
-     *
-     * @param more the additional bytes, as estimated by {@link HeapNeed}
+     * Refuses to add {@code more} bytes, as estimated by {@link HeapNeed}, that would not fit into the heap. A
+     * configuration file has a size limit, but repeated requests could grow the configuration without bound.
      */
     static void requireHeap(ManagedNode node, long more) {
-        node.operations()
-                .status()
-                .desired()
-                .flatMap(desired -> HeapNeed.shortage(desired, more, Heap.LIMIT))
-                .ifPresent(why -> {
-                    throw new HttpError(409, "no-room", why);
-                });
+        Optional<Desired> running = node.operations().status().desired();
+        running.flatMap(desired -> HeapNeed.shortage(desired, more, Heap.LIMIT)).ifPresent(message -> {
+            throw new HttpError(409, "no-room", message);
+        });
     }
 }

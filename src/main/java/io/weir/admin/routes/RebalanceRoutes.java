@@ -24,17 +24,13 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private static final int MAX_RESETS = 999_999_999;
 
     List<Route> routes() {
+        Rebalances rebalances = node.rebalances();
+        String rate = "resets per second, 1 to " + Rebalances.MAX_RATE + "; default " + Rebalances.DEFAULT_RATE;
         return List.of(
                 Route.get(PATH, "Show which connections a rebalance would reset")
-                        .returns(
-                                RebalanceView.class,
-                                request -> node.rebalances().plan(request.path("name"))),
+                        .returns(RebalanceView.class, request -> rebalances.plan(request.path("name"))),
                 Route.post(PATH, "Reset surplus connections, with progress as server-sent events; disconnect to stop")
-                        .query(
-                                "rate",
-                                "resets per second, 1 to " + Rebalances.MAX_RATE + "; default "
-                                        + Rebalances.DEFAULT_RATE,
-                                int.class)
+                        .query("rate", rate, int.class)
                         .query("max-resets", "the maximum number of resets; default: the whole surplus", int.class)
                         .answers(new Shape.Events(Shape.of(RebalanceView.class)))
                         .by(this::rebalance));
@@ -47,13 +43,9 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
         return RouteResponse.ok((RouteResponse.Stream) response -> {
             RunningRebalance rebalance = node.rebalances().start(proxy, rate, maxResets);
             try {
-                response.setContentType("text/event-stream");
-                response.setHeader("X-Accel-Buffering", "no");
-                pump(rebalance, response.getOutputStream());
+                pump(rebalance, EventStreams.begin(response));
             } catch (IOException gone) {
                 rebalance.stop("the caller has disconnected");
-            } catch (InterruptedException stopped) {
-                Thread.currentThread().interrupt();
             } finally {
                 rebalance.stop("the request was aborted");
             }

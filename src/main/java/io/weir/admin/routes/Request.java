@@ -1,5 +1,7 @@
 package io.weir.admin.routes;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import io.weir.admin.HttpError;
@@ -52,10 +54,7 @@ public final class Request implements AutoCloseable {
         leases.add(admission.reload());
     }
 
-    /**
-     * Reserves heap memory for a response that lists all targets. Waits until enough memory is free, and throws
-     * {@link HttpError} on timeout.
-     */
+    /** Waits for heap memory for a response that lists all targets. Throws {@link HttpError} on timeout. */
     void admitRows() {
         leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
     }
@@ -75,36 +74,27 @@ public final class Request implements AutoCloseable {
     }
 
     boolean may(Access access) {
-        Access rights = Optional.ofNullable(context.<Access>attribute(RIGHTS)).orElse(Access.ANYONE);
-        return rights.compareTo(access) >= 0;
+        return context.attribute(RIGHTS) instanceof Access rights && rights.compareTo(access) >= 0;
     }
 
     /** The author to record in a configuration revision: the caller's unverified user name and IP address. */
     String author() {
-        return Optional.ofNullable(context.header("X-Weir-User"))
-                        .filter(name -> name.matches("[!-~]{1,64}"))
-                        .orElse("the admin API")
-                + " from " + context.ip();
+        String user = requireNonNullElse(context.header("X-Weir-User"), "");
+        return (user.matches("[!-~]{1,64}") ? user : "the admin API") + " from " + context.ip();
     }
 
     String path(String name) {
         return context.pathParam(name);
     }
 
-    /**
-     * Returns the values of each query parameter. This method decodes the query itself, because Javalin silently drops
-     * what it cannot decode.
-     *
-     * @throws HttpError if the query is not correctly percent-encoded
-     */
+    /** Decodes the query parameters. Javalin's decoder would silently drop what it cannot decode. */
     public Map<String, List<String>> query() {
         Map<String, List<String>> query = new LinkedHashMap<>();
-        for (String field :
-                Optional.ofNullable(context.queryString()).orElse("").split("&")) {
+        for (String field : requireNonNullElse(context.queryString(), "").split("&")) {
             if (!field.isEmpty()) {
-                int end = field.indexOf('=') < 0 ? field.length() : field.indexOf('=');
-                query.computeIfAbsent(decoded(field.substring(0, end)), _ -> new ArrayList<>())
-                        .add(decoded(field.substring(Math.min(end + 1, field.length()))));
+                String[] pair = field.split("=", 2);
+                query.computeIfAbsent(decoded(pair[0]), _ -> new ArrayList<>())
+                        .add(pair.length == 2 ? decoded(pair[1]) : "");
             }
         }
         return query;
@@ -150,11 +140,7 @@ public final class Request implements AutoCloseable {
     }
 
     Fields fields() {
-        return fields(MAX_BODY);
-    }
-
-    Fields fields(int maxBytes) {
-        return new Fields(body(maxBytes));
+        return new Fields(body());
     }
 
     /** Parses the body into maps and lists. Throws {@link HttpError} if it is not JSON, or is too large. */
@@ -162,45 +148,34 @@ public final class Request implements AutoCloseable {
         return body(MAX_BODY);
     }
 
-    private Object body(int maxBytes) {
-        String type = Optional.ofNullable(context.contentType()).orElse("");
+    Object body(int maxBytes) {
+        String type = requireNonNullElse(context.contentType(), "");
         if (!type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
             throw new HttpError(415, "unsupported-media-type", "send the body as Content-Type: application/json");
         }
-        try (InputStream in = context.bodyInputStream()) {
-            return ApiJson.plain(readAll(in, maxBytes));
-        } catch (IOException gone) {
-            throw cutOff();
-        }
+        return ApiJson.plain(read(maxBytes));
     }
 
-    /**
-     * Rejects a request that has a body. An empty JSON object is allowed, because some clients always send one.
-     *
-     * @throws HttpError if the request has any other body
-     */
+    /** Rejects a request that has a body. An empty JSON object is allowed, because some clients always send one. */
     public void refuseBody() {
         if (context.contentLength() <= 0 && context.header("Transfer-Encoding") == null) {
             return;
         }
-        try (InputStream in = context.bodyInputStream()) {
-            String text = new String(readAll(in, MAX_BODY), StandardCharsets.UTF_8).strip();
-            if (!text.isEmpty() && !text.matches("\\{\\s*}|null")) {
-                throw HttpError.invalid("", "this path takes no body: leave it out, or use query parameters");
-            }
-        } catch (IOException gone) {
-            throw cutOff();
+        String text = new String(read(MAX_BODY), StandardCharsets.UTF_8).strip();
+        if (!text.isEmpty() && !text.matches("\\{\\s*}|null")) {
+            throw HttpError.invalid("", "this path takes no body: leave it out, or use query parameters");
         }
     }
 
-    private static HttpError cutOff() {
-        return new HttpError(400, "body-cut-off", "the body is incomplete");
+    private byte[] read(int maxBytes) {
+        try (InputStream in = context.bodyInputStream()) {
+            return readAll(in, maxBytes);
+        } catch (IOException gone) {
+            throw new HttpError(400, "body-cut-off", "the body is incomplete");
+        }
     }
 
-    /**
-     * Reads the body within a total timeout. The idle timeout is not enough, because a caller can avoid it by sending
-     * one byte at a time.
-     */
+    /** Reads the body within a total timeout, because a caller that sends one byte at a time is never idle. */
     private byte[] readAll(InputStream in, int maxBytes) throws IOException {
         long start = System.nanoTime();
         ByteArrayOutputStream body = new ByteArrayOutputStream();

@@ -5,7 +5,6 @@ import io.weir.engine.Snapshot;
 import io.weir.model.Heap;
 import io.weir.model.HeapShare;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -42,16 +41,9 @@ public final class RequestMemoryLimits {
         return take(reloads, Heap.LIMIT, "reloads");
     }
 
-    /**
-     * Reserves heap for a response that lists all targets.
-     *
-     * @param afterChange whether it is the response to a write request; those responses have a separate heap budget
-     */
+    /** Reserves heap for a response that lists all targets. Responses to changes have a separate budget. */
     HeapShare.Lease rows(boolean afterChange) {
-        long rows = snapshots.get().proxies().stream()
-                .flatMap(Snapshot.ProxyStatus::groups)
-                .mapToLong(List::size)
-                .sum();
+        long rows = StatusRoutes.countTargets(snapshots.get());
         return take(afterChange ? changes : listings, rows * BYTES_PER_ROW, "lists of targets");
     }
 

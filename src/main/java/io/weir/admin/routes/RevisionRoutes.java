@@ -10,6 +10,7 @@ import io.weir.cluster.revision.Revision.Header;
 import io.weir.cluster.revision.Revisions;
 import io.weir.model.AdminApi;
 import io.weir.model.Change;
+import io.weir.model.MappedList;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -59,10 +60,10 @@ public record RevisionRoutes(ManagedNode node) {
                 Route.get("revisions", "List the revisions, newest first").returns(HistoryView.class, _ -> history()),
                 Route.get("revisions/{revision}", "Get the text of a revision")
                         .needs(Route.Access.CLIENTS)
-                        .with("revision", "the revision's number or id, or current")
+                        .pathParameter("revision", "the revision's number or id, or current")
                         .returns(RevisionTextView.class, this::text),
                 changing("revisions", "Validate a configuration on all live nodes, and apply it on all or none")
-                        .takes(Shape.config("RevisionRequest"))
+                        .takes("RevisionRequest")
                         .by(this::apply),
                 changing("revisions/rollback", "Restore an earlier revision as a new revision")
                         .query("to", "the revision's number or id; default: the latest with a different text")
@@ -86,13 +87,9 @@ public record RevisionRoutes(ManagedNode node) {
     }
 
     static Revisions of(ManagedNode node) {
-        return node.configurations()
-                .revisions()
-                .orElseThrow(
-                        () -> new HttpError(
-                                409,
-                                "no-revisions",
-                                "this node has no revisions: change its file and run 'weir reload', or write :revisions true under :settings and restart it"));
+        String message = "this node has no revisions: change its file and run 'weir reload', or write :revisions true"
+                + " under :settings and restart it";
+        return node.configurations().revisions().orElseThrow(() -> new HttpError(409, "no-revisions", message));
     }
 
     static RouteResponse answer(Revisions.Result result) {
@@ -110,9 +107,7 @@ public record RevisionRoutes(ManagedNode node) {
         view.refusal().ifPresent(refusal -> states.put(refusal.id(), "refused"));
         states.put(view.running(), "running");
         return new HistoryView(
-                history.newestFirst().stream()
-                        .map(header -> view(header, states.getOrDefault(header.id(), "aside")))
-                        .toList(),
+                MappedList.of(history.newestFirst(), header -> view(header, states.getOrDefault(header.id(), "aside"))),
                 of(node).secondsLeft());
     }
 
@@ -146,7 +141,7 @@ public record RevisionRoutes(ManagedNode node) {
     }
 
     private RouteResponse apply(Request request) {
-        Fields fields = request.fields(Request.MAX_REVISION_BODY);
+        Fields fields = new Fields(request.body(Request.MAX_REVISION_BODY));
         Revisions.Draft draft = new Revisions.Draft(
                 fields.text("name", "write a name for errors and the history").orElse("the text"),
                 fields.requiredText("text", "write a configuration in EDN"),
@@ -161,26 +156,20 @@ public record RevisionRoutes(ManagedNode node) {
         request.admitRows();
         Map<String, List<Change>> peers = new TreeMap<>();
         List<String> unknown = new ArrayList<>();
-        node.configurations()
-                .toPeers()
-                .forEach((name, changes) ->
-                        changes.ifPresentOrElse(known -> peers.put(name, known), () -> unknown.add(name)));
-        return new DifferencesView(
-                peers, unknown, node.configurations().toFile().orElse(List.of()));
+        ManagedNode.Configurations configurations = node.configurations();
+        configurations.toPeers().forEach((name, changes) -> {
+            changes.ifPresentOrElse(known -> peers.put(name, known), () -> unknown.add(name));
+        });
+        return new DifferencesView(peers, unknown, configurations.toFile().orElse(List.of()));
     }
 
-    /**
-     * Invites a new node to the cluster. An API key must be configured, because otherwise any user of this host could
-     * use an invitation to obtain the cluster's keys.
-     */
+    /** Needs a configured API key, because otherwise any user of this host could obtain the cluster's keys. */
     private InvitationView invite() {
         // The API may reveal the cluster's keys only if the setting :revisions is on. This call throws if it is off.
         of(node);
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
-            throw new HttpError(
-                    409,
-                    "not-now",
+            throw HttpError.notNow(
                     "an invitation reveals the cluster's key: set an :api-key-file under :admin-api first");
         }
         return new InvitationView("weir setup " + node.configurations().invite());

@@ -8,14 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * One operation of the API. Both the server and the OpenAPI document are generated from it.
  *
  * @param path the path in OpenAPI syntax: {@code /api/v1/proxies/{name}}
  * @param summary one line without a full stop
- * @param parameters the path and query parameters
  * @param request the shape of the request body, if there is one
  * @param status the HTTP status on success
  * @param response the shape of the response body on success
@@ -29,7 +27,7 @@ public record Route(
         Optional<Shape> request,
         int status,
         Shape response,
-        Handler handler) {
+        Function<Request, RouteResponse> handler) {
 
     public enum Method {
         GET,
@@ -47,15 +45,19 @@ public record Route(
         WRITE
     }
 
-    @FunctionalInterface
-    public interface Handler {
-        RouteResponse answer(Request request);
-    }
-
-    /** @param in where the parameter appears: {@code path} or {@code query} */
-    public record Parameter(String name, String in, String meaning, Shape shape) {}
+    /** A parameter in the path or in the query. */
+    public record Parameter(String name, boolean inPath, String meaning, Class<?> type) {}
 
     public static final String API = "/api/v1/";
+
+    /** The path parameters that many routes share. A route adds others with {@link #pathParameter}. */
+    private static final List<Map.Entry<String, String>> COMMON_PARAMETERS = List.of(
+            Map.entry("proxies/{name}", "the proxy's name"),
+            Map.entry("health/{proxy}", "the proxy's name"),
+            Map.entry("routes/{source}", "the route's prefix, address or host name; a slash may be written as %2F"),
+            Map.entry(
+                    "sni-routes/{hostname}",
+                    "the route's server name, in any spelling that the configuration accepts"));
 
     public static Route get(String path, String summary) {
         return of(Method.GET, path, summary);
@@ -74,41 +76,25 @@ public record Route(
     }
 
     private static Route of(Method method, String path, String summary) {
-        return new Route(
-                method,
-                path.startsWith("/") ? path : API + path,
-                summary,
-                method == Method.GET ? Access.READ : Access.WRITE,
-                commonParameters(path),
-                Optional.empty(),
-                200,
-                Shape.of(RouteResponse.Done.class),
-                request -> RouteResponse.done(""));
-    }
-
-    /** Describes the path parameters that many routes share. A route adds its other parameters with {@link #with}. */
-    private static List<Parameter> commonParameters(String path) {
-        return Stream.of(
-                        Map.entry("proxies/{name}", "the proxy's name"),
-                        Map.entry("health/{proxy}", "the proxy's name"),
-                        Map.entry(
-                                "routes/{source}",
-                                "the route's prefix, address or host name; a slash may be written as %2F"),
-                        Map.entry(
-                                "sni-routes/{hostname}",
-                                "the route's server name, in any spelling that the configuration accepts"))
-                .filter(common -> path.contains(common.getKey()))
-                .map(common -> new Parameter(
-                        common.getKey().replaceAll(".*\\{|}", ""), "path", common.getValue(), Shape.of(String.class)))
-                .toList();
+        String fullPath = path.startsWith("/") ? path : API + path;
+        Access access = method == Method.GET ? Access.READ : Access.WRITE;
+        Shape done = Shape.of(RouteResponse.Done.class);
+        Route route = new Route(
+                method, fullPath, summary, access, List.of(), Optional.empty(), 200, done, _ -> RouteResponse.done(""));
+        for (Map.Entry<String, String> common : COMMON_PARAMETERS) {
+            if (path.contains(common.getKey())) {
+                route = route.pathParameter(common.getKey().replaceAll(".*\\{|}", ""), common.getValue());
+            }
+        }
+        return route;
     }
 
     Route needs(Access other) {
         return new Route(method, path, summary, other, parameters, request, status, response, handler);
     }
 
-    Route with(String name, String meaning) {
-        return with(new Parameter(name, "path", meaning, Shape.of(String.class)));
+    Route pathParameter(String name, String meaning) {
+        return with(new Parameter(name, true, meaning, String.class));
     }
 
     Route query(String name, String meaning) {
@@ -116,13 +102,17 @@ public record Route(
     }
 
     Route query(String name, String meaning, Class<?> type) {
-        return with(new Parameter(name, "query", meaning, Shape.of(type)));
+        return with(new Parameter(name, false, meaning, type));
     }
 
     private Route with(Parameter parameter) {
         List<Parameter> more = new ArrayList<>(parameters);
         more.add(parameter);
         return new Route(method, path, summary, access, List.copyOf(more), request, status, response, handler);
+    }
+
+    Route takes(String schema) {
+        return takes(new Shape.Config(schema));
     }
 
     Route takes(Shape shape) {
@@ -133,11 +123,11 @@ public record Route(
         return new Route(method, path, summary, access, parameters, request, 201, shape, handler);
     }
 
-    public Route answers(Shape shape) {
+    Route answers(Shape shape) {
         return new Route(method, path, summary, access, parameters, request, status, shape, handler);
     }
 
-    <T> Route returns(Class<T> type, Function<Request, T> view) {
+    public <T> Route returns(Class<T> type, Function<Request, T> view) {
         return answers(Shape.of(type)).by(call -> RouteResponse.ok(view.apply(call)));
     }
 
@@ -145,18 +135,15 @@ public record Route(
         return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
     }
 
-    /**
-     * Makes each request reserve heap memory before the handler runs. Use this for responses that list all targets,
-     * which can be large. It wraps the current handler, so set the handler with {@link #by} first.
-     */
+    /** Wraps the handler, which must be set already, to reserve heap for a response that lists all targets. */
     Route withRowMemory() {
         return by(call -> {
             call.admitRows();
-            return handler.answer(call);
+            return handler.apply(call);
         });
     }
 
-    public Route by(Handler other) {
+    Route by(Function<Request, RouteResponse> other) {
         return new Route(method, path, summary, access, parameters, request, status, response, other);
     }
 
@@ -174,14 +161,12 @@ public record Route(
     }
 
     /**
-     * Rejects query parameters that the route does not declare. Otherwise a misspelled filter would be ignored, and a
+     * Rejects unknown, empty and repeated query parameters. Otherwise a misspelled filter would be ignored, and a
      * DELETE request would end all connections instead of the selected ones.
-     *
-     * @throws HttpError if a query parameter is unknown, empty or repeated
      */
     public void requireKnownParameters(Map<String, List<String>> query) {
         List<String> known = parameters.stream()
-                .filter(parameter -> parameter.in().equals("query"))
+                .filter(parameter -> !parameter.inPath())
                 .map(Parameter::name)
                 .toList();
         List<Detail> errors = new ArrayList<>();

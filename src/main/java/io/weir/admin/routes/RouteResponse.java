@@ -1,6 +1,7 @@
 package io.weir.admin.routes;
 
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 
@@ -15,10 +16,10 @@ public record RouteResponse(int status, Object body, Map<String, String> headers
     /** A streamed response body. The body ends when {@link #write} returns. */
     @FunctionalInterface
     public interface Stream {
-        void write(HttpServletResponse response);
+        void write(HttpServletResponse response) throws IOException, InterruptedException;
     }
 
-    public static RouteResponse ok(Object body) {
+    static RouteResponse ok(Object body) {
         return new RouteResponse(200, body, Map.of(), Optional.empty());
     }
 

@@ -18,7 +18,7 @@ public record RouteTable(List<Route> routes) {
     public RouteTable {
         routes = routes.stream()
                 .sorted(Comparator.comparing((Route route) -> route.parameters().stream()
-                        .filter(parameter -> parameter.in().equals("path"))
+                        .filter(Route.Parameter::inPath)
                         .count()))
                 .toList();
     }
@@ -42,21 +42,18 @@ public record RouteTable(List<Route> routes) {
                         new PersistenceRoutes(node).routes(),
                         new TrafficRoutes(node).routes(),
                         new BalanceRoutes(node).routes(),
-                        new ClusterRoutes(node, node.cluster()).routes(),
+                        new ClusterRoutes(node).routes(),
                         events.routes())
                 .flatMap(List::stream)
                 .map(route -> route.access() == Route.Access.WRITE ? authored(route) : route)
                 .toList());
     }
 
-    /**
-     * Wraps the handler of a route that makes changes. The wrapper records the caller as the author of any new
-     * configuration revision, and converts configuration errors to HTTP errors.
-     */
+    /** Records the caller as the author of any new revision, and converts configuration errors to HTTP errors. */
     private static Route authored(Route route) {
         return route.by(request -> Author.as(
                 request.author(),
-                () -> ConfigCodec.checked(() -> route.handler().answer(request))));
+                () -> ConfigCodec.checked(() -> route.handler().apply(request))));
     }
 
     public Optional<Route> find(String method, String path) {

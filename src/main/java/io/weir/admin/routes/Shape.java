@@ -19,17 +19,11 @@ public sealed interface Shape {
     /** Server-sent events whose data has the given shape. */
     record Events(Shape data) implements Shape {}
 
-    record Anything() implements Shape {}
-
     static Shape of(Type type) {
         return new OfType(type);
     }
 
     static Shape listOf(Type type) {
         return new ListOf(of(type));
-    }
-
-    static Shape config(String name) {
-        return new Config(name);
     }
 }

@@ -24,16 +24,16 @@ record SniRouteRoutes(ManagedNode node) {
         return List.of(
                 Route.get(ALL, "List a proxy's SNI routes").returnsList(SniRouteView.class, this::list),
                 Route.post(ALL, "Add an SNI route")
-                        .takes(Shape.config("SniRoute"))
+                        .takes("SniRoute")
                         .creates(Shape.of(SniRouteView.class))
                         .by(this::add),
-                Route.get(ONE, "Get an SNI route").returns(SniRouteView.class, request -> addressed(request)),
+                Route.get(ONE, "Get an SNI route").returns(SniRouteView.class, this::fromPath),
                 Route.put(ONE, "Replace an SNI route atomically")
-                        .takes(Shape.config("SniRoute"))
+                        .takes("SniRoute")
                         .returns(SniRouteView.class, this::replace),
                 Route.delete(ONE, "Remove an SNI route").by(this::remove),
                 Route.put(ONE + "/targets", "Replace an SNI route's targets")
-                        .takes(Shape.config("Targets"))
+                        .takes("Targets")
                         .returns(SniRouteView.class, this::replaceTargets));
     }
 
@@ -43,7 +43,7 @@ record SniRouteRoutes(ManagedNode node) {
 
     private RouteResponse add(Request request) {
         String proxy = request.path("name");
-        SniRoute route = sent(request);
+        SniRoute route = fromBody(request);
         ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));
         node.operations().sniRoutes(proxy).add(route);
         return RouteResponse.created(
@@ -51,31 +51,31 @@ record SniRouteRoutes(ManagedNode node) {
     }
 
     private SniRouteView replace(Request request) {
-        String hostname = addressed(request).sniHostname();
-        SniRoute route = sent(request);
+        String hostname = fromPath(request).sniHostname();
+        SniRoute route = fromBody(request);
         if (!route.hostname().equals(hostname)) {
             throw HttpError.invalid(
                     "sni-hostname",
                     "the path names " + hostname
                             + "; use the same name in the body, or add a route for the other name");
         }
-        if (route.group().targets().size() > addressed(request).targets().size()) {
+        if (route.group().targets().size() > fromPath(request).targets().size()) {
             ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));
         }
         node.operations().sniRoutes(request.path("name")).replace(route);
-        return addressed(request);
+        return fromPath(request);
     }
 
     private SniRouteView replaceTargets(Request request) {
-        SniRouteView route = addressed(request);
+        SniRouteView route = fromPath(request);
         Group group =
                 ProxyRoutes.group(node, request, proxy(request), route.targets().size());
         node.operations().sniRoutes(request.path("name")).replaceTargets(route.sniHostname(), group);
-        return addressed(request);
+        return fromPath(request);
     }
 
     private RouteResponse remove(Request request) {
-        String hostname = addressed(request).sniHostname();
+        String hostname = fromPath(request).sniHostname();
         node.operations().sniRoutes(request.path("name")).remove(hostname);
         return RouteResponse.done("the route for " + hostname + " is removed; established connections continue");
     }
@@ -84,16 +84,16 @@ record SniRouteRoutes(ManagedNode node) {
         return node.proxy(request.path("name")).proxy();
     }
 
-    private SniRoute sent(Request request) {
+    private SniRoute fromBody(Request request) {
         Proxy owner = proxy(request);
         SniRoute route = ConfigParts.sniRoute(request.body(), node.settings(), owner);
         node.requireKnownFiles(route.group().targets().stream());
         return route;
     }
 
-    /** Finds the SNI route that the request's URL refers to. */
-    private SniRouteView addressed(Request request) {
-        return find(proxy(request).name(), ConfigCodec.sniHostname(request.path("hostname")));
+    private SniRouteView fromPath(Request request) {
+        return find(
+                proxy(request).name(), ConfigCodec.checked(() -> ConfigParts.sniHostname(request.path("hostname"))));
     }
 
     private SniRouteView find(String proxy, String hostname) {
@@ -102,6 +102,6 @@ record SniRouteRoutes(ManagedNode node) {
                 .findFirst()
                 .map(Views::of)
                 .orElseThrow(() ->
-                        new HttpError(404, "unknown-route", "proxy '" + proxy + "' has no SNI route for " + hostname));
+                        HttpError.notFound("unknown-route", "proxy '" + proxy + "' has no SNI route for " + hostname));
     }
 }

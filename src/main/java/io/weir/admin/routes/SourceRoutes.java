@@ -5,7 +5,6 @@ import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.SourceRouteView;
 import io.weir.config.ConfigParts;
-import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.HeapNeed;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
@@ -23,13 +22,13 @@ record SourceRoutes(ManagedNode node) {
                 Route.get("proxies/{name}/routes", "List a proxy's source routes")
                         .returnsList(SourceRouteView.class, request -> routes(request.path("name"))),
                 Route.post("proxies/{name}/routes", "Add a source route")
-                        .takes(Shape.config("SourceRoute"))
+                        .takes("SourceRoute")
                         .creates(Shape.of(SourceRouteView.class))
                         .by(this::add),
                 Route.delete("proxies/{name}/routes/{source}", "Remove a source route")
                         .by(this::remove),
                 Route.put("proxies/{name}/routes/{source}/targets", "Replace a source route's targets")
-                        .takes(Shape.config("Targets"))
+                        .takes("Targets")
                         .returns(SourceRouteView.class, this::replaceTargets));
     }
 
@@ -38,13 +37,12 @@ record SourceRoutes(ManagedNode node) {
     }
 
     private SourceRouteView find(String proxy, Source source) {
-        ProxyStatus status = node.proxy(proxy);
-        return status.routes().stream()
+        return node.proxy(proxy).routes().stream()
                 .filter(route -> route.route().source().equals(source))
                 .findFirst()
                 .map(Views::of)
                 .orElseThrow(() ->
-                        new HttpError(404, "unknown-route", "proxy '" + proxy + "' has no route for " + source.text()));
+                        HttpError.notFound("unknown-route", "proxy '" + proxy + "' has no route for " + source.text()));
     }
 
     private RouteResponse add(Request request) {
@@ -54,9 +52,9 @@ record SourceRoutes(ManagedNode node) {
         node.requireKnownFiles(route.group().targets().stream());
         ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));
         node.operations().routes(proxy).add(route);
-        String path = Route.API + "proxies/" + proxy + "/routes/"
-                + encoded(route.source().text());
-        return RouteResponse.created(find(proxy, route.source()), path);
+        String path = Route.API + "proxies/" + proxy + "/routes/";
+        return RouteResponse.created(
+                find(proxy, route.source()), path + encoded(route.source().text()));
     }
 
     static String encoded(String text) {

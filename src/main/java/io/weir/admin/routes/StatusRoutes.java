@@ -14,23 +14,27 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.BgpStatus;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Ongoing;
+import io.weir.model.Settings;
 import io.weir.model.SourceUse;
+import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 public final class StatusRoutes {
 
     /** How long packet counters are cached, because reading all of them from the kernel is expensive. */
-    private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
+    private static final Duration MAX_COUNTERS_AGE = Duration.ofMillis(100);
 
     /** How long to cache the host's problems, such as a blocking firewall rule. Reading all rules is slow. */
-    private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
+    private static final Duration MAX_OBSTACLES_AGE = Duration.ofSeconds(30);
 
     private final ManagedNode node;
     private final EventStreams events;
@@ -43,10 +47,10 @@ public final class StatusRoutes {
     StatusRoutes(ManagedNode node, EventStreams events) {
         this.node = node;
         this.events = events;
-        this.verdicts = new SharedRead<>(node.stats()::verdicts, OLDEST_VERDICTS, System::nanoTime);
-        this.hellos = new SharedRead<>(() -> hellos(node.stats()), OLDEST_VERDICTS, System::nanoTime);
-        this.obstacles = new SharedRead<>(node.obstacles(), OLDEST_OBSTACLES, System::nanoTime);
-        this.sources = new SharedRead<>(node.sources(), OLDEST_VERDICTS, System::nanoTime);
+        this.verdicts = new SharedRead<>(node.stats()::verdicts, MAX_COUNTERS_AGE, System::nanoTime);
+        this.hellos = new SharedRead<>(() -> hellos(node.stats()), MAX_COUNTERS_AGE, System::nanoTime);
+        this.obstacles = new SharedRead<>(node.obstacles(), MAX_OBSTACLES_AGE, System::nanoTime);
+        this.sources = new SharedRead<>(node.sources(), MAX_COUNTERS_AGE, System::nanoTime);
     }
 
     /** @param change true if the caller may make changes; false if the caller has read-only access */
@@ -60,11 +64,8 @@ public final class StatusRoutes {
 
     /**
      * @param running always true
-     * @param host the node's host name
      * @param generation a number that increases with each change
      * @param synchronised whether the whole configuration is applied to the data path
-     * @param attachedInterfaces the interfaces that the data path is attached to
-     * @param proxies the number of proxies
      * @param targets the number of target addresses of all proxies
      * @param lastError the last error, if it has not been resolved yet
      * @param errors the number of errors since the start
@@ -76,7 +77,6 @@ public final class StatusRoutes {
      * @param bgpSessions BIRD's sessions
      * @param sources the source addresses that targets see instead of the clients'
      * @param obstacles host settings that block traffic, and how to fix them; at most 30 s old
-     * @param outages the current problems
      * @param events the numbers of connected and dropped clients of the event stream ({@code GET events})
      * @param revision the revision that the node runs; null if revisions are off
      */
@@ -118,30 +118,24 @@ public final class StatusRoutes {
 
         static OutageView of(Ongoing ongoing) {
             Outage outage = ongoing.outage();
-            return new OutageView(
-                    outage.kind().word(),
-                    outage.subject(),
-                    outage.text(),
-                    outage.kind().stopsTraffic(),
-                    ongoing.since().toMillis());
+            Outage.Kind kind = outage.kind();
+            long sinceMs = ongoing.since().toMillis();
+            return new OutageView(kind.word(), outage.subject(), outage.text(), kind.stopsTraffic(), sinceMs);
         }
     }
 
     /**
      * A source NAT address that a proxy uses for some of its targets.
      *
-     * @param address the source address; empty (null in JSON) if there is no route to these targets
+     * @param address the source address; null if there is no route to these targets
      * @param targets the number of targets that see this address
      * @param why how the address was chosen
      */
     public record SourceView(String proxyName, Optional<String> address, int targets, String why) {
 
         static SourceView of(SourceUse use) {
-            return new SourceView(
-                    use.proxy(),
-                    use.address().map(Object::toString),
-                    use.targets(),
-                    use.origin().text());
+            String origin = use.origin().text();
+            return new SourceView(use.proxy(), use.address().map(Object::toString), use.targets(), origin);
         }
     }
 
@@ -166,10 +160,8 @@ public final class StatusRoutes {
     /** @param why the reason why the prefix is not announced; empty if it is announced */
     public record SourceAnnouncementView(String prefix, boolean announced, String why) {
         static SourceAnnouncementView of(BgpStatus.Source source) {
-            return new SourceAnnouncementView(
-                    source.prefix().toString(),
-                    source.isAnnounced(),
-                    source.withheld().orElse(""));
+            String reason = source.withheld().orElse("");
+            return new SourceAnnouncementView(source.prefix().toString(), source.isAnnounced(), reason);
         }
     }
 
@@ -190,8 +182,8 @@ public final class StatusRoutes {
     }
 
     private ReadyView ready() {
-        notReady(node.operations().status()).ifPresent(why -> {
-            throw HttpError.unavailable("not-ready", why);
+        notReady(node.operations().status()).ifPresent(reason -> {
+            throw HttpError.unavailable("not-ready", reason);
         });
         return new ReadyView(true, "");
     }
@@ -233,8 +225,8 @@ public final class StatusRoutes {
                         .toList(),
                 interfaces,
                 snapshot.proxies().size(),
-                snapshot.proxies().stream().mapToLong(StatusRoutes::targets).sum(),
-                snapshot.settings().map(settings -> settings.statsEnabled()).orElse(false),
+                countTargets(snapshot),
+                snapshot.settings().map(Settings::statsEnabled).orElse(false),
                 snapshot.lastError(),
                 snapshot.errors(),
                 verdicts.get().stream().filter(verdict -> verdict.packets() > 0).toList(),
@@ -250,10 +242,7 @@ public final class StatusRoutes {
                 RevisionRoutes.running(node));
     }
 
-    /**
-     * Lists the host settings that block traffic. Most entries come from a cache. The entries for disabled IP
-     * forwarding come from {@code outages} instead, because that list is more up to date.
-     */
+    /** Lists the host settings that block traffic. For IP forwarding, {@code outages} is more recent than the cache. */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)
@@ -272,48 +261,42 @@ public final class StatusRoutes {
 
     private List<VipView> vips() {
         long now = System.currentTimeMillis();
-        return node.vips().get().entrySet().stream()
-                .map(entry -> new VipView(
-                        entry.getKey(),
-                        entry.getValue().word(),
-                        Math.max(0, now - entry.getValue().since())))
-                .toList();
+        List<VipView> views = new ArrayList<>();
+        Map<String, VipRole> roles = node.vips().get();
+        roles.forEach((instance, role) ->
+                views.add(new VipView(instance, role.word(), Math.max(0, now - role.since()))));
+        return views;
     }
 
-    private static long targets(ProxyStatus proxy) {
-        return proxy.groups().mapToLong(List::size).sum();
+    static long countTargets(Snapshot snapshot) {
+        return snapshot.proxies().stream()
+                .flatMap(ProxyStatus::groups)
+                .mapToLong(List::size)
+                .sum();
     }
 
-    /**
-     * Caches the result of an expensive read. The first caller after expiry reads again, and the others wait for that read,
-     * so the rate of reads does not depend on the number of callers.
-     */
+    /** Caches an expensive read. The first caller after expiry reads again, and the others wait for that read. */
     static final class SharedRead<T> {
 
         private final Supplier<T> source;
-        private final long oldest;
-        private final LongSupplier clock;
-        private Optional<Reading<T>> last = Optional.empty();
+        private final Duration maxAge;
+        private final LongSupplier nanoClock;
+        private @Nullable T value;
+        private long readAt;
 
-        /** @param at the time at which the read began, in nanoseconds */
-        private record Reading<T>(T value, long at) {}
-
-        /**
-         * @param oldest the maximum age of a cached result
-         * @param clock supplies the time in nanoseconds
-         */
-        SharedRead(Supplier<T> source, Duration oldest, LongSupplier clock) {
+        SharedRead(Supplier<T> source, Duration maxAge, LongSupplier nanoClock) {
             this.source = source;
-            this.oldest = oldest.toNanos();
-            this.clock = clock;
+            this.maxAge = maxAge;
+            this.nanoClock = nanoClock;
         }
 
         synchronized T get() {
-            long now = clock.getAsLong();
-            Reading<T> reading =
-                    last.filter(known -> now - known.at() < oldest).orElseGet(() -> new Reading<>(source.get(), now));
-            last = Optional.of(reading);
-            return reading.value();
+            long now = nanoClock.getAsLong();
+            if (value == null || now - readAt >= maxAge.toNanos()) {
+                value = source.get();
+                readAt = now;
+            }
+            return value;
         }
     }
 }

@@ -8,6 +8,8 @@ import io.weir.admin.views.TargetViews.DrainView;
 import io.weir.admin.views.TargetViews.HealthView;
 import io.weir.api.Circuits;
 import io.weir.api.DrainReport;
+import io.weir.api.Drains;
+import io.weir.api.Proxies;
 import io.weir.api.TargetHealth;
 import io.weir.config.schema.SettingLimits;
 import io.weir.engine.RefusedException;
@@ -43,45 +45,39 @@ record TargetRoutes(ManagedNode node) {
     }
 
     List<Route> routes() {
+        Proxies proxies = node.operations().proxies();
+        Drains drains = node.operations().drains();
         Circuits circuits = node.operations().circuits();
         return List.of(
                 Route.get("health", "Get the health and weights of all targets")
-                        .returnsList(
-                                HealthView.class,
-                                _ -> health(node.operations().proxies().list()))
+                        .returnsList(HealthView.class, _ -> health(proxies.list()))
                         .withRowMemory(),
                 Route.get("health/{proxy}", "Get the health and weights of a proxy's targets")
                         .returns(HealthView.class, request -> health(node.proxy(request.path("proxy"))))
                         .withRowMemory(),
                 Route.put("health/{proxy}/{target}", "Override a target's health checks")
-                        .with("target", TARGET)
+                        .pathParameter("target", TARGET)
                         .takes(Shape.of(ForceView.class))
                         .returns(HealthView.class, this::force),
                 Route.get("drains", "List drains, including finished ones that are not undrained yet")
-                        .returnsList(
-                                DrainView.class,
-                                _ -> views(node.operations().drains().list()))
+                        .returnsList(DrainView.class, _ -> views(drains.list()))
                         .withRowMemory(),
                 Route.post("drains", "Drain a target: it gets no new connections, and open ones continue")
-                        .takes(Shape.config("DrainRequest"))
+                        .takes("DrainRequest")
                         .creates(Shape.listOf(DrainView.class))
                         .by(this::drain),
                 Route.get("drains/{target}", "List a target's drains, one per proxy")
-                        .with("target", TARGETS)
-                        .returnsList(
-                                DrainView.class,
-                                request -> drains(
-                                        request.path("target"), targets(request.path("target"), Optional.empty()))),
+                        .pathParameter("target", TARGETS)
+                        .returnsList(DrainView.class, request -> {
+                            String target = request.path("target");
+                            return drains(target, targets(target, Optional.empty()));
+                        }),
                 Route.delete("drains/{target}", "Undrain a target")
-                        .with("target", TARGETS)
+                        .pathParameter("target", TARGETS)
                         .query("proxy", PROXY)
                         .by(this::undrain),
                 Route.get("circuits", "List the circuits of all targets")
-                        .returnsList(
-                                CircuitView.class,
-                                _ -> circuits.list().stream()
-                                        .map(TargetViews::of)
-                                        .toList())
+                        .returnsList(CircuitView.class, _ -> MappedList.of(circuits.list(), TargetViews::of))
                         .withRowMemory(),
                 circuit(
                         "open",
@@ -99,7 +95,7 @@ record TargetRoutes(ManagedNode node) {
     private static Route circuit(
             String action, String summary, BiConsumer<Optional<String>, Endpoint> change, String result) {
         return Route.post("circuits/{target}/" + action, summary)
-                .with("target", TARGET)
+                .pathParameter("target", TARGET)
                 .query("proxy", PROXY)
                 .by(request -> {
                     Endpoint target = target(request.path("target"));
@@ -121,8 +117,8 @@ record TargetRoutes(ManagedNode node) {
     static Endpoint target(String text) {
         try {
             return Endpoint.parseTarget(text);
-        } catch (IllegalArgumentException none) {
-            throw HttpError.invalid("target", String.valueOf(none.getMessage()));
+        } catch (IllegalArgumentException invalid) {
+            throw HttpError.invalid("target", String.valueOf(invalid.getMessage()));
         }
     }
 
@@ -131,13 +127,13 @@ record TargetRoutes(ManagedNode node) {
         node.proxy(proxy);
         Endpoint target = target(request.path("target"));
         Fields fields = request.fields();
-        String status = fields.oneOf("status", List.of("healthy", "unhealthy", "auto"));
+        Forced status = fields.oneOf("status", Forced.values());
         fields.close();
         request.admitRows();
-        if (status.equals("auto")) {
+        if (status == Forced.AUTO) {
             node.operations().health().release(proxy, target);
         } else {
-            node.operations().health().force(proxy, target, status.equals("healthy"));
+            node.operations().health().force(proxy, target, status == Forced.HEALTHY);
         }
         return health(node.proxy(proxy));
     }
@@ -153,7 +149,7 @@ record TargetRoutes(ManagedNode node) {
                 .flatMap(endpoint -> node.operations().drains().find(endpoint).stream())
                 .toList());
         if (drains.isEmpty()) {
-            throw new HttpError(404, "unknown-drain", target + " is not drained");
+            throw HttpError.notFound("unknown-drain", target + " is not drained");
         }
         return drains;
     }
@@ -166,9 +162,9 @@ record TargetRoutes(ManagedNode node) {
         fields.close();
         List<Endpoint> targets = targets(text, proxy);
         // Do not wait for the drain; its end is reported as an event.
-        forAny(targets, target -> node.operations().drains().start(proxy, target, timeout));
+        changeEach(targets, target -> node.operations().drains().start(proxy, target, timeout));
         return RouteResponse.created(
-                drains(text, targets), Route.API + "drains/" + SourceRoutes.encoded(called(text, targets)));
+                drains(text, targets), Route.API + "drains/" + SourceRoutes.encoded(displayName(text, targets)));
     }
 
     static Optional<Duration> drainTimeout(Fields fields) {
@@ -178,35 +174,31 @@ record TargetRoutes(ManagedNode node) {
 
     private RouteResponse undrain(Request request) {
         List<Endpoint> targets = targets(request.path("target"), request.query("proxy"));
-        forAny(targets, target -> node.operations().drains().undrain(request.query("proxy"), target));
-        return RouteResponse.done(called(request.path("target"), targets) + " gets new connections again");
+        changeEach(targets, target -> node.operations().drains().undrain(request.query("proxy"), target));
+        return RouteResponse.done(displayName(request.path("target"), targets) + " gets new connections again");
     }
 
-    private static String called(String text, List<Endpoint> targets) {
+    private static String displayName(String text, List<Endpoint> targets) {
         return targets.size() == 1 ? targets.getFirst().toString() : text;
     }
 
     /** Finds the targets that the text names: one for ADDRESS:PORT, or all that match a host or a target name. */
     private List<Endpoint> targets(String text, Optional<String> proxy) {
-        List<Endpoint> called = TargetName.of(text)
-                .map(name -> node.operations().status().targetsCalled(name.text(), proxy))
-                .orElse(List.of());
-        if (!called.isEmpty()) {
-            return called;
+        Optional<TargetName> name = TargetName.of(text);
+        if (name.isEmpty()) {
+            return List.of(target(text));
         }
-        if (TargetName.of(text).isPresent()) {
+        List<Endpoint> found =
+                node.operations().status().targetsCalled(name.get().text(), proxy);
+        if (found.isEmpty()) {
             proxy.ifPresent(node::proxy);
-            throw new RefusedException(
-                    RefusedException.Reason.UNKNOWN_TARGET, "no target has the address or name " + text);
+            throw HttpError.notFound("unknown-target", "no target has the address or name " + text);
         }
-        return List.of(target(text));
+        return found;
     }
 
-    /**
-     * Applies the change to each target, but skips targets that are already in the requested state. The request fails
-     * if all targets are skipped.
-     */
-    private static void forAny(List<Endpoint> targets, Consumer<Endpoint> change) {
+    /** Skips the targets that are already in the requested state, but fails if all of them are. */
+    private static void changeEach(List<Endpoint> targets, Consumer<Endpoint> change) {
         List<RefusedException> refusals = new ArrayList<>();
         for (Endpoint target : targets) {
             try {

@@ -1,19 +1,21 @@
 package io.weir.admin.routes;
 
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.RowSerializer;
+import io.weir.admin.views.Views;
 import io.weir.api.Stats;
 import io.weir.api.Stats.TargetTraffic;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
+import io.weir.model.MappedList;
 import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Traffic;
+import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Distribution;
 import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.diagnosis.Diagnosis;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +25,6 @@ import java.util.TreeMap;
 
 /** HTTP routes for traffic counters and latencies. */
 public final class TrafficRoutes {
-
-    private static final double MICROS_PER_MS = 1e3;
 
     private final ManagedNode node;
     private final String runId = Long.toHexString(new Random().nextLong());
@@ -40,57 +40,31 @@ public final class TrafficRoutes {
      * @param active open connections
      * @param open the same as {@code active}; both fields are part of the released API
      */
-    @JsonSerialize(using = VolumeView.Serializer.class)
     public record VolumeView(
-            long active,
-            long open,
-            long packetsToTarget,
-            long bytesToTarget,
-            long packetsToClient,
-            long bytesToClient) {
+            long active, long open, long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient)
+            implements RowSerializer.Row {
 
-        static final class Serializer extends RowSerializer<VolumeView> {
-            Serializer() {
-                super(VolumeView.class);
-            }
-
-            @Override
-            protected Object[] components(VolumeView row) {
-                return new Object[] {
-                    row.active, row.open, row.packetsToTarget, row.bytesToTarget, row.packetsToClient, row.bytesToClient
-                };
-            }
+        @Override
+        public Object[] components() {
+            return new Object[] {active, open, packetsToTarget, bytesToTarget, packetsToClient, bytesToClient};
         }
     }
 
-    /**
-     * @param targetId the target's address and port
-     * @param opened connections opened through this proxy
-     * @param volume open connections and traffic through this proxy
-     */
-    @JsonSerialize(using = TargetTrafficView.Serializer.class)
-    public record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {
+    /** The connections and the traffic of one target through one proxy. */
+    public record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume)
+            implements RowSerializer.Row {
 
-        static final class Serializer extends RowSerializer<TargetTrafficView> {
-            Serializer() {
-                super(TargetTrafficView.class);
-            }
-
-            @Override
-            protected Object[] components(TargetTrafficView row) {
-                return new Object[] {row.proxyName, row.targetId, row.opened, row.volume};
-            }
+        @Override
+        public Object[] components() {
+            return new Object[] {proxyName, targetId, opened, volume};
         }
     }
 
-    /**
-     * A proxy's totals. Each target counts once, even if several routes use it. A removed target counts until its last
-     * connection has ended.
-     */
+    /** A proxy's totals. A target of several routes counts once. A removed target counts while it has connections. */
     public record ProxyTrafficView(String proxyName, long opened, VolumeView volume) {}
 
     /**
-     * @param targetId the target's address and port; empty (null in JSON) if the connections failed before a target
+     * @param targetId the target's address and port; null if the connections failed before a target
      *     was chosen
      * @param failure the kind of failure, named as in the metric {@code lb_failed_connections_total}
      */
@@ -129,20 +103,12 @@ public final class TrafficRoutes {
             String runId,
             long uptimeMs) {}
 
-    /** @param count the number of samples that do not exceed {@code upToMs} */
     record BucketView(double upToMs, long count) {}
 
-    /**
-     * @param count the number of samples, including those above the last bound
-     * @param sumMs the sum of all samples
-     * @param buckets cumulative buckets in ascending order
-     */
+    /** The JSON form of a {@link Distribution}. */
     record DistributionView(long count, double sumMs, List<BucketView> buckets) {}
 
-    /**
-     * @param handshake the time from a client's SYN to the target's reply
-     * @param duration the duration of closed connections
-     */
+    /** The JSON form of {@link TargetLatencies}. */
     record LatenciesView(String targetId, DistributionView handshake, DistributionView duration) {}
 
     List<Route> routes() {
@@ -151,12 +117,7 @@ public final class TrafficRoutes {
                         .returns(TrafficView.class, _ -> traffic())
                         .withRowMemory(),
                 Route.get("latencies", "Get handshake latencies and connection durations; needs statistics")
-                        .returnsList(
-                                LatenciesView.class,
-                                _ -> new TreeMap<>(node.stats().latencies())
-                                        .entrySet().stream()
-                                                .map(entry -> view(entry.getKey(), entry.getValue()))
-                                                .toList())
+                        .returnsList(LatenciesView.class, _ -> latencies())
                         .withRowMemory());
     }
 
@@ -198,29 +159,23 @@ public final class TrafficRoutes {
     }
 
     private static VolumeView view(Traffic traffic) {
-        return new VolumeView(
-                traffic.active(),
-                traffic.active(),
-                traffic.forward().packets(),
-                traffic.forward().bytes(),
-                traffic.reverse().packets(),
-                traffic.reverse().bytes());
+        Volume forward = traffic.forward();
+        Volume reverse = traffic.reverse();
+        long open = traffic.active();
+        return new VolumeView(open, open, forward.packets(), forward.bytes(), reverse.packets(), reverse.bytes());
     }
 
-    private static LatenciesView view(Endpoint target, TargetLatencies latencies) {
-        return new LatenciesView(target.toString(), view(latencies.handshake()), view(latencies.duration()));
+    private List<LatenciesView> latencies() {
+        List<LatenciesView> views = new ArrayList<>();
+        Map<Endpoint, TargetLatencies> sorted = new TreeMap<>(node.stats().latencies());
+        sorted.forEach((target, times) ->
+                views.add(new LatenciesView(target.toString(), view(times.handshake()), view(times.duration()))));
+        return views;
     }
 
     private static DistributionView view(Distribution times) {
-        return new DistributionView(
-                times.count(),
-                millis(times.sum()),
-                times.buckets().stream()
-                        .map(bucket -> new BucketView(millis(bucket.bound()), bucket.count()))
-                        .toList());
-    }
-
-    private static double millis(Duration time) {
-        return time.toNanos() / 1000 / MICROS_PER_MS;
+        List<BucketView> buckets =
+                MappedList.of(times.buckets(), bucket -> new BucketView(Views.millis(bucket.bound()), bucket.count()));
+        return new DistributionView(times.count(), Views.millis(times.sum()), buckets);
     }
 }

@@ -18,10 +18,10 @@ import io.weir.admin.routes.Route.Access;
 import io.weir.admin.routes.Route.Method;
 import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
-import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
 import io.weir.engine.Snapshot;
 import io.weir.model.AdminApi;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,16 +37,16 @@ public final class AdminServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
 
     private final EventStreams events;
-    private final Authenticator callers;
+    private final Authenticator authenticator;
     private final AdminListener listener;
     private final Javalin server;
 
     private AdminServer(AdminApi settings, ManagedNode node) {
         this.events = new EventStreams(node);
         RouteTable table = tableOf(node, events);
-        this.callers = new Authenticator(Authenticator.Terms.of(settings), node.isOwn(), node.refused());
+        this.authenticator = new Authenticator(Authenticator.Terms.of(settings), node.isOwn(), node.refused());
         this.listener = new AdminListener(settings);
-        RequestFilter filter = new RequestFilter(table, callers, node.refused());
+        RequestFilter filter = new RequestFilter(table, authenticator, node.refused());
         this.server = Javalin.create(config -> {
             listener.configure(config);
             addRoutes(config, table, filter, node.operations()::status);
@@ -58,7 +58,7 @@ public final class AdminServer implements AutoCloseable {
     public static AdminServer start(AdminApi settings, ManagedNode node) {
         AdminServer admin = new AdminServer(settings, node);
         admin.listener.start(admin.server);
-        admin.events.remember();
+        admin.events.startRecording();
         LOG.info("admin API: {}", admin.url());
         return admin;
     }
@@ -70,11 +70,7 @@ public final class AdminServer implements AutoCloseable {
         ApiJson.bytes(Map.of());
     }
 
-    /**
-     * Checks the key and TLS files without starting to listen.
-     *
-     * @throws IllegalStateException if a file is invalid, with its path and the reason
-     */
+    /** Checks the key and TLS files. Throws IllegalStateException with the path and the error of an invalid file. */
     public static void requireFiles(AdminApi settings) {
         requireKeys(settings);
         requireCertificate(settings);
@@ -107,10 +103,8 @@ public final class AdminServer implements AutoCloseable {
 
     /** Returns all routes, including the route that serves the OpenAPI document. */
     public static RouteTable tableOf(ManagedNode node, EventStreams events) {
-        RouteTable table = RouteTable.of(node, events);
-        Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());
-        List<Route> all = new ArrayList<>(table.routes());
-        all.add(self.by(_ -> RouteResponse.ok(OpenApi.of(all, node.version()))));
+        List<Route> all = new ArrayList<>(RouteTable.of(node, events).routes());
+        all.add(Route.get("openapi.json", "This document").returns(Object.class, _ -> OpenApi.of(all, node.version())));
         return new RouteTable(all);
     }
 
@@ -144,20 +138,22 @@ public final class AdminServer implements AutoCloseable {
         if (route.request().isEmpty()) {
             request.refuseBody();
         }
-        RouteResponse answer = route.handler().answer(request);
+        RouteResponse answer = route.handler().apply(request);
         if (route.access() == Access.WRITE) {
-            LOG.info(
-                    "admin API: {} {} by {}{}",
-                    route.method(),
-                    context.path(),
-                    context.ip(),
-                    answer.subject().map(what -> ": " + what).orElse(""));
+            String subject = answer.subject().map(text -> ": " + text).orElse("");
+            LOG.info("admin API: {} {} by {}{}", route.method(), context.path(), context.ip(), subject);
         }
         answer.headers().forEach(context::header);
         if (!(answer.body() instanceof RouteResponse.Stream stream)) {
             ResponseBody.send(context.status(answer.status()), answer.body());
         } else if (context.method() != HandlerType.HEAD) {
-            stream.write(context.res());
+            try {
+                stream.write(context.res());
+            } catch (IOException gone) {
+                // The client disconnected, or read nothing until the idle timeout.
+            } catch (InterruptedException stopped) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
@@ -180,7 +176,7 @@ public final class AdminServer implements AutoCloseable {
         Authenticator.Terms terms = Authenticator.Terms.of(other);
         Optional<SSLContext> certificate = other.tls().map(TlsFiles::context);
         return () -> {
-            if (callers.use(terms)) {
+            if (authenticator.use(terms)) {
                 events.disconnectAll();
             }
             certificate.ifPresent(listener::use);

@@ -68,7 +68,7 @@ final class ApiKeys {
         }
     }
 
-    boolean none() {
+    boolean isEmpty() {
         return full.length == 0 && readOnly.length == 0;
     }
 
@@ -80,6 +80,9 @@ final class ApiKeys {
         byte[] digest = Hashes.sha256(key);
         boolean isFull = MessageDigest.isEqual(digest, full);
         boolean isReadOnly = MessageDigest.isEqual(digest, readOnly);
-        return isFull ? Grant.FULL : isReadOnly ? Grant.READ : Grant.NONE;
+        if (isFull) {
+            return Grant.FULL;
+        }
+        return isReadOnly ? Grant.READ : Grant.NONE;
     }
 }

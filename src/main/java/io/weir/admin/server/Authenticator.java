@@ -51,14 +51,10 @@ final class Authenticator {
         return keysChanged;
     }
 
-    /**
-     * @param access the access level that the request needs
-     * @return the caller's access level
-     * @throws HttpError if the caller's level is too low
-     */
+    /** Returns the caller's access level. Throws {@link HttpError} if it is below the required {@code access}. */
     Access admit(Access access, Caller caller) {
         ApiKeys keys = terms.keys();
-        if (keys.none()) {
+        if (keys.isEmpty()) {
             return admitWithoutKey(access, caller);
         }
         if (access == Access.ANYONE) {
@@ -79,20 +75,18 @@ final class Authenticator {
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
                 // Too many wrong keys lock a caller out. A local caller may be the operator, so it is only slowed down.
                 .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
-                .orElseThrow(() -> {
-                    refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());
-                    return new HttpError(
-                                    429,
-                                    "too-many-wrong-keys",
-                                    "too many wrong keys came from " + caller.address()
-                                            + ": that address is locked out; try again in a few seconds, or from the node's"
-                                            + " host")
-                            .withHeader("Retry-After", "1");
-                });
+                .orElseThrow(() -> lockedOut(caller.address()));
         if (grant == Grant.NONE) {
             throw unauthorized(Reason.WRONG_KEY, caller, "the key is not valid");
         }
         return grant;
+    }
+
+    private HttpError lockedOut(IpAddress address) {
+        refused.add(Reason.TOO_MANY_WRONG_KEYS, address);
+        String message = "too many wrong keys came from " + address
+                + ": that address is locked out; try again in a few seconds, or from the node's host";
+        return new HttpError(429, "too-many-wrong-keys", message).withHeader("Retry-After", "1");
     }
 
     private HttpError unauthorized(Reason reason, Caller caller, String message) {
@@ -107,19 +101,14 @@ final class Authenticator {
 
     private Access admitWithoutKey(Access access, Caller caller) {
         if (!isOwn.test(caller.address())) {
-            throw refusal(
-                    Reason.FOREIGN_ADDRESS,
-                    caller,
-                    "foreign-address",
-                    "without a key, only requests from this host are accepted, and " + caller.address()
-                            + " is another host; set an :api-key-file under :admin-api");
+            String message = "without a key, only requests from this host are accepted, and " + caller.address()
+                    + " is another host; set an :api-key-file under :admin-api";
+            throw refusal(Reason.FOREIGN_ADDRESS, caller, "foreign-address", message);
         }
         if (!isLocal(caller.header("Host").map(Authenticator::hostOf).orElse(""))) {
-            throw refusal(
-                    Reason.FOREIGN_HOST,
-                    caller,
-                    "foreign-host",
-                    "without a key, the Host header must name this host; use a name such as localhost, or set an :api-key");
+            String message =
+                    "without a key, the Host header must name this host; use a name such as localhost, or set an :api-key";
+            throw refusal(Reason.FOREIGN_HOST, caller, "foreign-host", message);
         }
         Optional<String> foreign =
                 caller.header("Origin").filter(origin -> !isDashboard(origin, caller) && !isNamed(origin));
@@ -130,24 +119,19 @@ final class Authenticator {
         if (mayRead && access.compareTo(Access.READ) <= 0) {
             return Access.READ;
         }
-        throw refusal(
-                Reason.FOREIGN_ORIGIN,
-                caller,
-                "foreign-origin",
-                mayRead
-                        ? "without a key, pages of any origin may not make changes or see clients; name the page's origin in"
-                                + " :allowed-origins, or set an :api-key"
-                        : "requests from other origins are refused; add the page's origin to :allowed-origins");
+        String message = mayRead
+                ? "without a key, pages of any origin may not make changes or see clients; name the page's origin in"
+                        + " :allowed-origins, or set an :api-key"
+                : "requests from other origins are refused; add the page's origin to :allowed-origins";
+        throw refusal(Reason.FOREIGN_ORIGIN, caller, "foreign-origin", message);
     }
 
     private boolean isLocal(String host) {
         if (host.equals("localhost") || host.endsWith(".localhost")) {
             return true;
         }
-        return IpAddress.tryParse(host)
-                .filter(address ->
-                        address.isLoopback() || address.equals(terms.settings().bind()))
-                .isPresent();
+        IpAddress bind = terms.settings().bind();
+        return IpAddress.tryParse(host).stream().anyMatch(address -> address.isLoopback() || address.equals(bind));
     }
 
     /** Whether the CORS settings let a web page from this origin read responses. */
@@ -158,7 +142,7 @@ final class Authenticator {
     /** Whether a web page from this origin may make changes. The page still needs the API key, if there is one. */
     boolean mayChange(String origin) {
         return isNamed(origin)
-                || origins().contains(ANY_ORIGIN) && !terms.keys().none();
+                || origins().contains(ANY_ORIGIN) && !terms.keys().isEmpty();
     }
 
     private boolean isNamed(String origin) {
@@ -174,9 +158,7 @@ final class Authenticator {
 
     private boolean isDashboard(String origin, Caller caller) {
         String scheme = terms.settings().tls().isPresent() ? "https" : "http";
-        return caller.header("Host")
-                .filter(host -> origin.equalsIgnoreCase(scheme + "://" + host))
-                .isPresent();
+        return caller.header("Host").stream().anyMatch(host -> origin.equalsIgnoreCase(scheme + "://" + host));
     }
 
     /** Extracts the host from an HTTP Host header, without the port and without the brackets of an IPv6 address. */

@@ -7,11 +7,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 
-/**
- * The sender of a request.
- *
- * @param address the socket's remote address. X-Forwarded-For is ignored, because anyone can forge it.
- */
+/** The sender of a request. {@code address} is the socket's, because anyone can forge X-Forwarded-For. */
 record Caller(IpAddress address, Function<String, Optional<String>> headers) {
 
     static Caller of(Context context) {

@@ -2,29 +2,20 @@ package io.weir.admin.server;
 
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
-import io.javalin.http.HandlerType;
 import io.weir.model.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/**
- * The dashboard at {@code /}. Its files are static and need no API key. The page reads its data from the API, with the
- * key that the operator enters.
- */
+/** The dashboard's static files, which need no API key. The page asks the operator for a key to call the API. */
 final class Dashboard {
-
-    static final Set<String> METHODS = new TreeSet<>(Set.of("GET", "HEAD", "OPTIONS"));
 
     static final List<String> FILES = List.of(
             "index.html",
@@ -90,9 +81,7 @@ final class Dashboard {
                     Dashboard.class.getResourceAsStream("dashboard/" + name), "missing resource " + name)) {
                 byte[] bytes = in.readAllBytes();
                 String type = Objects.requireNonNull(TYPES.get(name.substring(name.lastIndexOf('.') + 1)));
-                String tag = '"'
-                        + HexFormat.of().formatHex(Hashes.sha256(new String(bytes, StandardCharsets.UTF_8)), 0, 12)
-                        + '"';
+                String tag = '"' + HexFormat.of().formatHex(Hashes.sha256().digest(bytes), 0, 12) + '"';
                 return new File(name.equals("index.html") ? "/" : "/dashboard/" + name, type, bytes, tag);
             } catch (IOException unreadable) {
                 throw new UncheckedIOException(unreadable);
@@ -102,8 +91,7 @@ final class Dashboard {
         boolean matches(String ifNoneMatch) {
             return Arrays.stream(ifNoneMatch.split(","))
                     .map(String::strip)
-                    .anyMatch(one ->
-                            one.equals("*") || one.replaceFirst("^W/", "").equals(tag));
+                    .anyMatch(List.of("*", tag, "W/" + tag)::contains);
         }
 
         void answer(Context context) {
@@ -126,9 +114,8 @@ final class Dashboard {
 
     static void addRoutes(JavalinConfig config) {
         for (File file : BY_PATH.values()) {
-            for (HandlerType method : List.of(HandlerType.GET, HandlerType.HEAD)) {
-                config.routes.addHttpHandler(method, file.path(), file::answer);
-            }
+            config.routes.get(file.path(), file::answer);
+            config.routes.head(file.path(), file::answer);
         }
     }
 }

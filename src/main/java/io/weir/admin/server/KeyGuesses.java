@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -37,14 +36,7 @@ final class KeyGuesses {
 
     private final ReentrantLock throttle = new ReentrantLock(true);
     private final Runnable pause;
-    private final Map<IpAddress, Guesser> guessers = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<IpAddress, Guesser> eldest) {
-            return size() > ADDRESSES;
-        }
-    };
+    private final LinkedHashMap<IpAddress, Guesser> guessers = new LinkedHashMap<>(16, 0.75f, true);
 
     KeyGuesses() {
         this(() -> Interrupts.await(() -> Thread.sleep(THROTTLE_DELAY)));
@@ -78,12 +70,9 @@ final class KeyGuesses {
         }
     }
 
-    /**
-     * @param now the time in nanoseconds
-     * @return the rights that the API key grants; empty if the caller is locked out after too many wrong keys
-     */
+    /** Returns the rights that the key grants; empty if the caller is locked out. {@code now} is in nanoseconds. */
     synchronized Optional<Grant> grant(IpAddress caller, String key, ApiKeys keys, long now) {
-        IpAddress network = network(caller);
+        IpAddress network = caller.family() == Family.V4 ? caller : new IpAddress(Family.V6, caller.high(), 0);
         ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(key));
         Guesser known = guessers.get(network);
         if (known != null && !known.mayTry(digest, now)) {
@@ -92,6 +81,9 @@ final class KeyGuesses {
         Grant grant = keys.grant(key);
         if (grant == Grant.NONE) {
             guessers.computeIfAbsent(network, _ -> new Guesser(now)).add(digest, now);
+            if (guessers.size() > ADDRESSES) {
+                guessers.pollFirstEntry();
+            }
         }
         return Optional.of(grant);
     }
@@ -109,9 +101,5 @@ final class KeyGuesses {
         } finally {
             throttle.unlock();
         }
-    }
-
-    private static IpAddress network(IpAddress address) {
-        return address.family() == Family.V4 ? address : new IpAddress(Family.V6, address.high(), 0);
     }
 }

@@ -11,6 +11,7 @@ import io.weir.admin.routes.Route.Access;
 import io.weir.admin.routes.RouteTable;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Checks the key, origin and method of every request before its route is called. */
@@ -18,7 +19,7 @@ final class RequestFilter {
 
     private static final String ADMITTED = "route-admitted";
 
-    private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
+    private static final Set<String> READING = new TreeSet<>(Set.of("GET", "HEAD", "OPTIONS"));
 
     private static final int REQUESTS_PER_SECOND = 5_000;
 
@@ -32,13 +33,13 @@ final class RequestFilter {
             new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
 
     private final RouteTable table;
-    private final Authenticator callers;
+    private final Authenticator authenticator;
     private final RefusedCalls refused;
 
-    RequestFilter(RouteTable table, Authenticator callers, RefusedCalls refused) {
+    RequestFilter(RouteTable table, Authenticator authenticator, RefusedCalls refused) {
         this.refused = refused;
         this.table = table;
-        this.callers = callers;
+        this.authenticator = authenticator;
     }
 
     /** @throws HttpError if the request is refused */
@@ -54,7 +55,7 @@ final class RequestFilter {
             context.header("Cache-Control", "no-store");
         }
         allowOrigin(context, caller);
-        Set<String> methods = Dashboard.has(path) ? Dashboard.METHODS : table.methods(path);
+        Set<String> methods = Dashboard.has(path) ? READING : table.methods(path);
         if (method.equals("OPTIONS") && !methods.isEmpty()) {
             admit(Access.ANYONE, caller);
             answerOptions(context, caller, methods);
@@ -63,21 +64,22 @@ final class RequestFilter {
         Optional<Route> route = table.find(method, path);
         Request.setRights(context, admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller));
         route.ifPresent(admitted -> context.attribute(ADMITTED, admitted));
-        boolean isFile = Dashboard.has(path) && (method.equals("GET") || method.equals("HEAD"));
-        if (route.isEmpty() && !isFile) {
-            refuseUnknown(method, methods);
+        if (methods.isEmpty()) {
+            throw HttpError.notFound("unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
+        }
+        if (!methods.contains(method)) {
+            String allowed = String.join(", ", methods);
+            throw new HttpError(405, "method-not-allowed", method + " is not allowed for this path; use " + allowed)
+                    .withHeader("Allow", allowed);
         }
     }
 
     private Access admit(Access access, Caller caller) {
-        Access rights = callers.admit(access, caller);
+        Access rights = authenticator.admit(access, caller);
         if (!(rights == Access.ANYONE ? anonymousRate : rate).allows(System.nanoTime())) {
             refused.add(Reason.TOO_MANY_REQUESTS, caller.address());
-            throw new HttpError(
-                            429,
-                            "too-many-requests",
-                            "more than " + REQUESTS_PER_SECOND + " requests a second; try again")
-                    .withHeader("Retry-After", "1");
+            String message = "more than " + REQUESTS_PER_SECOND + " requests a second; try again";
+            throw new HttpError(429, "too-many-requests", message).withHeader("Retry-After", "1");
         }
         return rights;
     }
@@ -97,18 +99,9 @@ final class RequestFilter {
         }
     }
 
-    private static void refuseUnknown(String method, Set<String> methods) {
-        if (!methods.isEmpty()) {
-            String allowed = String.join(", ", methods);
-            throw new HttpError(405, "method-not-allowed", method + " is not allowed for this path; use " + allowed)
-                    .withHeader("Allow", allowed);
-        }
-        throw new HttpError(404, "unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
-    }
-
     /** Adds the CORS headers. Access-Control-Allow-Credentials is not needed, as the API key is sent in a header. */
     private void allowOrigin(Context context, Caller caller) {
-        caller.header("Origin").filter(callers::isAllowed).ifPresent(origin -> {
+        caller.header("Origin").filter(authenticator::isAllowed).ifPresent(origin -> {
             context.header("Access-Control-Allow-Origin", origin);
             context.header("Access-Control-Expose-Headers", "Location, Retry-After");
         });
@@ -118,13 +111,10 @@ final class RequestFilter {
     private void answerOptions(Context context, Caller caller, Set<String> methods) {
         String allowed = String.join(", ", methods);
         context.header("Allow", allowed);
-        Optional<String> origin = caller.header("Origin").filter(callers::isAllowed);
+        Optional<String> origin = caller.header("Origin").filter(authenticator::isAllowed);
         if (origin.isPresent()) {
-            context.header(
-                    "Access-Control-Allow-Methods",
-                    callers.mayChange(origin.get())
-                            ? allowed
-                            : methods.stream().filter(READING::contains).collect(Collectors.joining(", ")));
+            String reading = methods.stream().filter(READING::contains).collect(Collectors.joining(", "));
+            context.header("Access-Control-Allow-Methods", authenticator.mayChange(origin.get()) ? allowed : reading);
             context.header("Access-Control-Allow-Headers", "Authorization, Content-Type, X-API-Key");
             context.header("Access-Control-Max-Age", String.valueOf(PREFLIGHT_AGE));
         }

@@ -6,14 +6,14 @@ final class RequestRate {
     private final double perNano;
     private final int burst;
     private double tokens;
-    private long last;
+    private long lastRefill;
 
     /** @param now the current time in nanoseconds, on the clock that is passed to {@link #allows} */
     RequestRate(int perSecond, int burst, long now) {
         this.perNano = perSecond / 1e9;
         this.burst = burst;
         this.tokens = burst;
-        this.last = now;
+        this.lastRefill = now;
     }
 
     synchronized boolean allows(long now) {
@@ -27,8 +27,8 @@ final class RequestRate {
     /** Whether the next request would be allowed. Does not consume a token. */
     synchronized boolean hasRoom(long now) {
 
-        tokens = Math.min(burst, tokens + Math.max(0, now - last) * perNano);
-        last = Math.max(last, now);
+        tokens = Math.min(burst, tokens + Math.max(0, now - lastRefill) * perNano);
+        lastRefill = Math.max(lastRefill, now);
         return tokens >= 1;
     }
 }

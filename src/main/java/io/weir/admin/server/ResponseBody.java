@@ -8,7 +8,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.zip.GZIPOutputStream;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +26,7 @@ final class ResponseBody extends OutputStream {
     /** The minimum size of a body that is worth compressing. */
     private static final int LARGE = 8 << 10;
 
-    /**
-     * The time limit for sending a whole response. Without it, a client that reads one byte at a time would never hit
-     * the idle timeout, and would hold on to the heap that is reserved for its request.
-     */
+    /** The limit for a whole response. A very slow client avoids the idle timeout, and keeps heap reserved. */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Context context;
@@ -76,7 +73,7 @@ final class ResponseBody extends OutputStream {
     }
 
     private OutputStream open() throws IOException {
-        if (!acceptsGzip(Optional.ofNullable(context.header("Accept-Encoding")))) {
+        if (!acceptsGzip(Objects.requireNonNullElse(context.header("Accept-Encoding"), ""))) {
             return context.res().getOutputStream();
         }
         context.header("Content-Encoding", "gzip");
@@ -91,10 +88,9 @@ final class ResponseBody extends OutputStream {
         }
     }
 
-    /** @param accepted the request's Accept-Encoding header (RFC 9110), if any */
-    private static boolean acceptsGzip(Optional<String> accepted) {
-        return accepted.stream()
-                .flatMap(header -> Arrays.stream(header.toLowerCase(Locale.ROOT).split(",")))
+    /** Parses an Accept-Encoding header (RFC 9110). */
+    private static boolean acceptsGzip(String header) {
+        return Arrays.stream(header.toLowerCase(Locale.ROOT).split(","))
                 .map(String::strip)
                 .anyMatch(coding ->
                         coding.equals("gzip") || coding.startsWith("gzip;") && !coding.matches(".*;\\s*q=0(\\.0*)?"));

@@ -105,25 +105,25 @@ final class TlsFiles {
     }
 
     /** Whether the keys match. RSA keys are compared by modulus, other keys by verifying a test signature. */
-    private static boolean isPair(PublicKey open, PrivateKey secret) {
-        if (open instanceof RSAKey one && secret instanceof RSAKey other) {
+    private static boolean isPair(PublicKey publicKey, PrivateKey privateKey) {
+        if (publicKey instanceof RSAKey one && privateKey instanceof RSAKey other) {
             return one.getModulus().equals(other.getModulus());
         }
         try {
             Signature signature = Signature.getInstance(
-                    switch (secret.getAlgorithm()) {
+                    switch (privateKey.getAlgorithm()) {
                         case "EC" -> "SHA256withECDSA";
                         case "DSA" -> "SHA256withDSA";
-                        default -> secret.getAlgorithm();
+                        default -> privateKey.getAlgorithm();
                     });
             byte[] text = {1, 2, 3};
-            signature.initSign(secret);
+            signature.initSign(privateKey);
             signature.update(text);
             byte[] signed = signature.sign();
-            signature.initVerify(open);
+            signature.initVerify(publicKey);
             signature.update(text);
             return signature.verify(signed);
-        } catch (GeneralSecurityException notOfOneKind) {
+        } catch (GeneralSecurityException differentAlgorithms) {
             return false;
         }
     }

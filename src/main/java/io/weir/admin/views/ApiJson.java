@@ -1,6 +1,7 @@
 package io.weir.admin.views;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -92,8 +93,8 @@ public final class ApiJson {
     }
 
     /**
-     * Rewrites Jackson's message, which names classes and options that mean nothing to a caller. Jackson also echoes an
-     * unquoted token, which could be an API key, so the token is left out.
+     * Rewrites Jackson's message, which names its own classes and options, and echoes an unquoted token that could be
+     * an API key. Only the text tells these errors apart: even an early end is not always a JsonEOFException.
      */
     private static String reason(JsonProcessingException refused) {
         String message = String.valueOf(refused.getOriginalMessage());
@@ -111,10 +112,8 @@ public final class ApiJson {
     }
 
     private static String place(JsonProcessingException refused) {
-        return refused.getLocation() == null
-                ? ""
-                : " (line " + refused.getLocation().getLineNr() + ", column "
-                        + refused.getLocation().getColumnNr() + ")";
+        JsonLocation location = refused.getLocation();
+        return location == null ? "" : " (line " + location.getLineNr() + ", column " + location.getColumnNr() + ")";
     }
 
     private static Object plain(JsonParser parser) throws IOException {

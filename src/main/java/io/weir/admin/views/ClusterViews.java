@@ -22,23 +22,10 @@ public final class ClusterViews {
     private ClusterViews() {}
 
     /**
-     * @param status {@code running}, {@code disabled}, or {@code stood-back} (another member has this node's name)
-     * @param nodeId this node's id. Without a cluster, this field, nodeName, boot and address are null.
-     * @param nodeName this node's display name
+     * The JSON form of a {@link ClusterStatus}. Without a cluster, nodeId, nodeName, boot and address are null.
+     *
      * @param nodeNames the display name of each node, by id
-     * @param boot an id that changes with each start
-     * @param address the address at which peers reach this node
-     * @param clusterSize the number of members, including this node
      * @param nodes the number of nodes in each state
-     * @param seeds the peers that this node contacts to join the cluster
-     * @param insecure whether the node runs without keys on an address that other hosts can reach
-     * @param keys the number of keys in the keyring
-     * @param behind the data that this node still needs from peers to be ready; null after the first complete sync
-     * @param trouble why this node has no peers: a failed join, or seeds that do not answer; null if there is no error
-     * @param facts counters for the exchange of health, circuit and drain states
-     * @param sync the state of connection replication
-     * @param refused refused peer connections and frames, by reason
-     * @param withoutForwardSecrecy peers whose version encrypts links without forward secrecy
      */
     public record ClusterView(
             String status,
@@ -60,19 +47,8 @@ public final class ClusterViews {
             List<String> withoutForwardSecrecy) {}
 
     /**
-     * The state of connection replication.
-     *
-     * @param inSync whether this node has received the connections and target states of all peers
-     * @param own the number of connections that this node replicates to its peers
-     * @param shadows the number of connections replicated from peers
-     * @param capacity the maximum number of connections that can be replicated from peers
-     * @param shadowsByOwner the number of connections replicated from each peer
-     * @param unprotected this node's connections that no live peer has acknowledged yet
-     * @param promoted connections taken over from peers since the data path was loaded
-     * @param lagP50Ms the median replication delay; 0 if there was no new connection in the last minute
-     * @param lagP99Ms the 99th percentile of the replication delay
-     * @param malformed the number of invalid messages that were dropped
-     * @param otherVersion the number of dropped messages from nodes of another version
+     * The JSON form of a {@link ReplicationStatus}; inSync and promoted come from {@link ClusterStatus}. The lags are 0
+     * if there was no new connection in the last minute.
      */
     public record FlowsView(
             boolean inSync,
@@ -88,12 +64,10 @@ public final class ClusterViews {
             long otherVersion) {}
 
     /**
+     * The JSON form of a {@link ClusterNode}.
+     *
      * @param name the node's configured id, or else its host name. Duplicate host names get a unique suffix
-     * @param state {@code alive}, {@code suspected}, {@code dead} or {@code left}
      * @param self whether the listed node is the node that answers the request
-     * @param boot an id that changes with each start
-     * @param address the address at which peers reach the node
-     * @param sinceMs the time spent in the current state
      * @param inSync whether this node has received the listed node's target states and connections
      * @param shadows the number of the listed node's connections that are replicated to this node
      * @param peerRoles the peer's distinct VRRP roles, such as {@code master}. Empty for this node and for peers that
@@ -110,19 +84,10 @@ public final class ClusterViews {
             long shadows,
             List<String> peerRoles) {}
 
-    /**
-     * @param inSync whether this node has received the target states and connections of all peers
-     * @param sync the state of connection replication
-     * @param facts counters for the exchange of health, circuit and drain states
-     * @param peers the state of each peer, by id
-     */
+    /** The synchronization state of this node, and of each peer by id. */
     public record ClusterSyncView(boolean inSync, FlowsView sync, FactCounts facts, Map<String, PeerView> peers) {}
 
-    /**
-     * The synchronization state of one peer.
-     *
-     * @param factsDrawn whether this node has received the peer's health, circuit and drain states
-     */
+    /** @param factsDrawn whether this node has received the peer's health, circuit and drain states */
     record PeerView(boolean factsDrawn, @JsonUnwrapped ReplicationStatus.Peer flows) {}
 
     private static final ReplicationStatus.Peer NO_PEER_DATA =
@@ -131,15 +96,22 @@ public final class ClusterViews {
     public static ClusterView status(Cluster cluster) {
         ClusterStatus status = cluster.status();
         Optional<ClusterNode> self = status.node().flatMap(status::find);
+        Map<String, String> names = new TreeMap<>();
+        Map<String, Integer> counts = new TreeMap<>();
+        List.of(ClusterNode.State.values()).forEach(state -> counts.put(ViewJson.kebab(state), 0));
+        for (ClusterNode node : status.nodes()) {
+            names.put(node.node().name(), cluster.nameOf(node.node()));
+            counts.merge(ViewJson.kebab(node.state()), 1, Integer::sum);
+        }
         return new ClusterView(
                 ViewJson.kebab(status.state()),
                 status.node().map(NodeId::name),
                 status.node().map(cluster::nameOf),
-                names(status, cluster),
+                names,
                 self.map(node -> node.boot().toString()),
                 self.map(ClusterNode::address),
                 status.size(),
-                counts(status),
+                counts,
                 status.seeds(),
                 status.insecure(),
                 status.keys(),
@@ -149,21 +121,6 @@ public final class ClusterViews {
                 flows(status),
                 status.refused(),
                 status.withoutForwardSecrecy().stream().map(NodeId::name).toList());
-    }
-
-    private static Map<String, String> names(ClusterStatus status, Cluster cluster) {
-        Map<String, String> names = new TreeMap<>();
-        status.nodes().forEach(node -> names.put(node.node().name(), cluster.nameOf(node.node())));
-        return names;
-    }
-
-    private static Map<String, Integer> counts(ClusterStatus status) {
-        Map<String, Integer> counts = new TreeMap<>();
-        for (ClusterNode.State state : ClusterNode.State.values()) {
-            counts.put(ViewJson.kebab(state), 0);
-        }
-        status.nodes().forEach(node -> counts.merge(ViewJson.kebab(node.state()), 1, Integer::sum));
-        return counts;
     }
 
     private static FlowsView flows(ClusterStatus status) {

@@ -55,10 +55,7 @@ public record EventView(
     public static final List<String> COMMON =
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
-    /**
-     * The kinds of events that are stored for clients that connect later. Weight events are not stored: they can occur
-     * every second, and they are only consequences of the other events.
-     */
+    /** The kinds that are stored for later clients. Weight events are too frequent, and only follow from the others. */
     public static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 
     public static final List<String> KINDS =
@@ -85,17 +82,14 @@ public record EventView(
             }
             case Notice.CircuitNotice(var target, var from, var to) ->
                 of("circuit", "circuit-", target, to.state(), to.why());
-            case Notice.DrainNotice(var target, var status) ->
-                of(
-                        "drain",
-                        "drain-",
-                        target,
-                        status.state(),
-                        status.current() + " of " + Plural.of(status.initial(), "connection") + " left");
+            case Notice.DrainNotice(var target, var status) -> {
+                String left = status.current() + " of " + Plural.of(status.initial(), "connection") + " left";
+                yield of("drain", "drain-", target, status.state(), left);
+            }
             case Notice.WeightsNotice(String proxy) ->
                 new EventView("weights", "weights-updated", now(), Optional.of(proxy), Optional.empty(), "updated", "");
-            case Notice.VipNotice(String instance, var role, String why) ->
-                ofNode("vip", role.word(), "VRRP instance " + instance + (why.isEmpty() ? "" : ", " + why));
+            case Notice.VipNotice(String instance, var role, String reason) ->
+                ofNode("vip", role.word(), "VRRP instance " + instance + (reason.isEmpty() ? "" : ", " + reason));
             case Notice.MemberNotice(var node, var change, var detail) ->
                 new EventView(
                         "cluster",
@@ -123,14 +117,9 @@ public record EventView(
                         + Plural.of(closed.totals().bytesToTarget(), "byte") + " to target, "
                         + closed.totals().bytesToClient() + " to client"
                 : peers;
-        return new EventView(
-                CONNECTIONS,
-                "connection-" + state,
-                event.time().toString(),
-                connection.proxy(),
-                connection.place().map(Endpoint::toString),
-                state,
-                detail);
+        String time = event.time().toString();
+        Optional<String> target = connection.place().map(Endpoint::toString);
+        return new EventView(CONNECTIONS, "connection-" + state, time, connection.proxy(), target, state, detail);
     }
 
     public static EventView of(RouteChange change) {
@@ -142,14 +131,14 @@ public record EventView(
                 Optional.of(change.proxy()),
                 Optional.empty(),
                 state,
-                change.route() + " to " + named(change.group().targets())
+                change.route() + " to " + describe(change.group().targets())
                         + (change.sessionPersistence() ? ", with session persistence" : ""),
                 Optional.of(change.route()),
                 Optional.empty(),
                 Optional.empty());
     }
 
-    private static String named(List<Target> targets) {
+    private static String describe(List<Target> targets) {
         String more = targets.size() > MAX_NAMED ? " and " + (targets.size() - MAX_NAMED) + " more" : "";
         return targets.stream()
                 .limit(MAX_NAMED)

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.views;
 
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.weir.admin.ManagedNode;
 import io.weir.engine.Conditions;
 import io.weir.engine.HealthStatus;
 import io.weir.engine.Snapshot;
-import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.MappedList;
 import io.weir.model.ProxyTarget;
@@ -24,25 +22,16 @@ public final class PoolViews {
 
     private PoolViews() {}
 
-    /**
-     * The default targets of a proxy, or the targets of one of its routes.
-     *
-     * @param source the prefix or host name of the source route, or null
-     * @param sniHostname the server name of the SNI route, or null
-     */
+    /** The targets of the route for {@code source} or {@code sniHostname}; the default targets if both are empty. */
     public record PoolView(
             String proxyName, Optional<String> source, Optional<String> sniHostname, List<PoolTargetView> targets) {}
 
     /**
-     * @param targetId the address and port, or the host name and port while the name is unresolved
-     * @param name the target's {@code :name}, or null
+     * A summary of {@link TargetViews.TargetHealthView}.
+     *
      * @param foundIn where a discovered target was found, such as {@code file:web.json}; null for other targets
-     * @param status the check result; unknown without checks and before the first result
-     * @param forced the operator's override, or null
      * @param active the open connections through this proxy; null while the host name is unresolved
-     * @param reason a text that explains the effective weight
      */
-    @JsonSerialize(using = PoolTargetView.Serializer.class)
     public record PoolTargetView(
             String targetId,
             Optional<String> name,
@@ -52,28 +41,14 @@ public final class PoolViews {
             int originalWeight,
             int effectiveWeight,
             Optional<Long> active,
-            String reason) {
+            String reason)
+            implements RowSerializer.Row {
 
-        static final class Serializer extends RowSerializer<PoolTargetView> {
-
-            Serializer() {
-                super(PoolTargetView.class);
-            }
-
-            @Override
-            protected Object[] components(PoolTargetView row) {
-                return new Object[] {
-                    row.targetId,
-                    row.name,
-                    row.foundIn,
-                    row.status,
-                    row.forced,
-                    row.originalWeight,
-                    row.effectiveWeight,
-                    row.active,
-                    row.reason
-                };
-            }
+        @Override
+        public Object[] components() {
+            return new Object[] {
+                targetId, name, foundIn, status, forced, originalWeight, effectiveWeight, active, reason
+            };
         }
     }
 
@@ -81,9 +56,7 @@ public final class PoolViews {
     public static List<PoolView> of(Snapshot snapshot, ManagedNode node) {
         Map<ProxyTarget, Traffic> traffic = node.stats().trafficByProxy();
         List<PoolStatus> pools = new ArrayList<>();
-        for (ProxyStatus proxy : snapshot.proxies()) {
-            pools.addAll(PoolStatus.of(proxy, node));
-        }
+        snapshot.proxies().forEach(proxy -> pools.addAll(PoolStatus.of(proxy, node)));
         return MappedList.of(
                 pools,
                 pool -> new PoolView(

@@ -4,8 +4,8 @@ package io.weir.admin.views;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies.KebabCaseStrategy;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -13,25 +13,29 @@ import java.util.Optional;
 
 /**
  * Writes a record as Jackson's default serializer does, but without reflection, which is slow without the C2 compiler.
- * Use this class if a response contains one such record per target. Then also add the record type to {@code
- * RowSerializerTest}.
  */
-public abstract class RowSerializer<T extends Record> extends JsonSerializer<T> {
+public final class RowSerializer extends JsonSerializer<RowSerializer.Row> {
 
-    private final SerializedString[] names;
-
-    protected RowSerializer(Class<T> row) {
-        this.names = Arrays.stream(row.getRecordComponents())
-                .map(component -> new SerializedString(new KebabCaseStrategy().translate(component.getName())))
-                .toArray(SerializedString[]::new);
+    /** A record that a response contains once per target. Add each such record to {@code RowSerializerTest}. */
+    @JsonSerialize(using = RowSerializer.class)
+    public interface Row {
+        /** Returns all components of the record, in the order of their declaration. */
+        Object[] components();
     }
 
-    /** Returns all components of the record, in the order of their declaration. */
-    protected abstract Object[] components(T row);
+    private static final ClassValue<SerializedString[]> NAMES = new ClassValue<>() {
+        @Override
+        protected SerializedString[] computeValue(Class<?> row) {
+            return Arrays.stream(row.getRecordComponents())
+                    .map(component -> new SerializedString(ViewJson.fieldName(component)))
+                    .toArray(SerializedString[]::new);
+        }
+    };
 
     @Override
-    public final void serialize(T row, JsonGenerator json, SerializerProvider provider) throws IOException {
-        Object[] values = components(row);
+    public void serialize(Row row, JsonGenerator json, SerializerProvider provider) throws IOException {
+        SerializedString[] names = NAMES.get(row.getClass());
+        Object[] values = row.components();
         json.writeStartObject();
         for (int i = 0; i < names.length; i++) {
             json.writeFieldName(names[i]);

@@ -1,6 +1,5 @@
 package io.weir.admin.views;
 
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.weir.admin.ManagedNode;
 import io.weir.api.CircuitReport;
 import io.weir.api.DrainReport;
@@ -28,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 public final class TargetViews {
@@ -36,7 +34,7 @@ public final class TargetViews {
     private TargetViews() {}
 
     /**
-     * The health and weight of one target.
+     * The health and weight of one target. {@link TargetHealth} describes the components that are not listed here.
      *
      * @param targetId the address and port, or the host name and port while the name is unresolved
      * @param destination the target as configured; for a discovered target, where it was found, such as
@@ -44,13 +42,7 @@ public final class TargetViews {
      * @param name the target's {@code :name}, or null
      * @param source the prefix or host name of the target's source route, or null
      * @param sniHostname the server name of the target's SNI route, or null
-     * @param status the check result; unknown without checks and before the first result
-     * @param forced the operator's override, or null
-     * @param lastError the error of the last failed check
      * @param sinceMs the time since the last status change; null before the first result
-     * @param checkedHere whether this node checks the target
-     * @param checkedBy the ids of the nodes that check the target instead of this node
-     * @param checkedByNames the display names of those nodes
      * @param reason a text that explains the effective weight; programs should use {@code reasonKind} and {@code cause}
      * @param cause why the target is down or otherwise excluded, or null. It is also set for a down target that still
      *     gets traffic because all targets are down
@@ -62,7 +54,6 @@ public final class TargetViews {
      * @param downtimeMs the total time that the target has been down since the node started
      * @param lastChangeMs the time since {@code down} last changed; null if the target has never been down
      */
-    @JsonSerialize(using = TargetHealthView.Serializer.class)
     public record TargetHealthView(
             String targetId,
             String destination,
@@ -88,43 +79,38 @@ public final class TargetViews {
             Optional<Double> checkDurationMs,
             boolean down,
             long downtimeMs,
-            Optional<Long> lastChangeMs) {
+            Optional<Long> lastChangeMs)
+            implements RowSerializer.Row {
 
-        static final class Serializer extends RowSerializer<TargetHealthView> {
-            Serializer() {
-                super(TargetHealthView.class);
-            }
-
-            @Override
-            protected Object[] components(TargetHealthView row) {
-                return new Object[] {
-                    row.targetId,
-                    row.destination,
-                    row.name,
-                    row.source,
-                    row.sniHostname,
-                    row.status,
-                    row.forced,
-                    row.lastError,
-                    row.sinceMs,
-                    row.checkedHere,
-                    row.checkedBy,
-                    row.checkedByNames,
-                    row.originalWeight,
-                    row.effectiveWeight,
-                    row.reason,
-                    row.reasonKind,
-                    row.cause,
-                    row.backup,
-                    row.openConnections,
-                    row.maxConnections,
-                    row.discovered,
-                    row.checkDurationMs,
-                    row.down,
-                    row.downtimeMs,
-                    row.lastChangeMs
-                };
-            }
+        @Override
+        public Object[] components() {
+            return new Object[] {
+                targetId,
+                destination,
+                name,
+                source,
+                sniHostname,
+                status,
+                forced,
+                lastError,
+                sinceMs,
+                checkedHere,
+                checkedBy,
+                checkedByNames,
+                originalWeight,
+                effectiveWeight,
+                reason,
+                reasonKind,
+                cause,
+                backup,
+                openConnections,
+                maxConnections,
+                discovered,
+                checkDurationMs,
+                down,
+                downtimeMs,
+                lastChangeMs
+            };
         }
     }
 
@@ -140,24 +126,14 @@ public final class TargetViews {
         RECOVERING
     }
 
-    /**
-     * The health of a proxy's targets.
-     *
-     * @param targets the default targets, followed by those of the routes
-     * @param originalWeights the configured weights, in the same order
-     * @param effectiveWeights the current weights, in the same order
-     */
+    /** The health of a proxy's default targets, followed by those of its routes. All lists have the same order. */
     public record HealthView(
             String proxyName,
             List<TargetHealthView> targets,
             List<Integer> originalWeights,
             List<Integer> effectiveWeights) {}
 
-    /**
-     * @param elapsedMs the time from the drain's start to its end, or to now
-     * @param uncountedPeers the ids of nodes that have not reported their connections yet
-     * @param uncountedPeerNames the display names of those nodes
-     */
+    /** The JSON form of a {@link DrainReport}. */
     public record DrainView(
             String targetId,
             String proxyName,
@@ -169,16 +145,7 @@ public final class TargetViews {
             List<String> uncountedPeers,
             List<String> uncountedPeerNames) {}
 
-    /**
-     * The state of a target's circuit breaker.
-     *
-     * @param errorRate the share of failed connections, from 0 to 1. A closed circuit measures recent connections, and
-     *     a half-open circuit measures its trial connections
-     * @param why the reason why the circuit opened; empty while it is closed
-     * @param sinceMs the time since the circuit opened; null while it is closed
-     * @param held whether the operator opened the circuit, which then stays open until the operator closes it
-     */
-    @JsonSerialize(using = CircuitView.Serializer.class)
+    /** The JSON form of a {@link CircuitReport}. {@code sinceMs} is the time since the circuit opened. */
     public record CircuitView(
             String targetId,
             String proxyName,
@@ -186,19 +153,12 @@ public final class TargetViews {
             double errorRate,
             String why,
             Optional<Long> sinceMs,
-            boolean held) {
+            boolean held)
+            implements RowSerializer.Row {
 
-        static final class Serializer extends RowSerializer<CircuitView> {
-            Serializer() {
-                super(CircuitView.class);
-            }
-
-            @Override
-            protected Object[] components(CircuitView row) {
-                return new Object[] {
-                    row.targetId, row.proxyName, row.state, row.errorRate, row.why, row.sinceMs, row.held
-                };
-            }
+        @Override
+        public Object[] components() {
+            return new Object[] {targetId, proxyName, state, errorRate, why, sinceMs, held};
         }
     }
 
@@ -252,13 +212,13 @@ public final class TargetViews {
                 downtime.lastChangeMs());
     }
 
-    private static Optional<Double> durationMs(CheckResult result) {
-        Optional<Duration> duration = switch (result) {
-            case CheckResult.Passed passed -> Optional.of(passed.latency());
-            case CheckResult.Failed failed -> Optional.of(failed.latency());
+    /** The duration of a check; empty if the check did not run. */
+    public static Optional<Double> durationMs(CheckResult result) {
+        return switch (result) {
+            case CheckResult.Passed passed -> Optional.of(Views.millis(passed.latency()));
+            case CheckResult.Failed failed -> Optional.of(Views.millis(failed.latency()));
             case CheckResult.NotMade _ -> Optional.empty();
         };
-        return duration.map(time -> TimeUnit.MICROSECONDS.convert(time) / 1e3);
     }
 
     private static Optional<Cause> cause(Weights.Reason reason) {

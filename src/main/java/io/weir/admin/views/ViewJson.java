@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import java.io.IOException;
+import java.lang.reflect.RecordComponent;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,10 @@ public final class ViewJson {
                         .addSerializer(Enum.class, new EnumSerializer()));
     }
 
+    public static String fieldName(RecordComponent component) {
+        return PropertyNamingStrategies.KebabCaseStrategy.INSTANCE.translate(component.getName());
+    }
+
     /** The JSON string of an enum constant: {@code HALF_OPEN} is {@code half-open}. */
     public static String kebab(Enum<?> constant) {
         return WORDS.computeIfAbsent(
@@ -43,11 +48,7 @@ public final class ViewJson {
         @Override
         public void serialize(Optional value, JsonGenerator generator, SerializerProvider provider) throws IOException {
             Optional<?> any = value;
-            if (any.isPresent()) {
-                provider.defaultSerializeValue(any.get(), generator);
-            } else {
-                generator.writeNull();
-            }
+            provider.defaultSerializeValue(any.orElse(null), generator);
         }
     }
 

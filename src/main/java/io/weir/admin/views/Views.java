@@ -13,6 +13,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,9 +24,7 @@ public final class Views {
 
     /**
      * @param targetId the address or host name and the port, as configured
-     * @param address the target's address; empty (null in JSON) while its host name is unresolved
-     * @param weight the configured weight
-     * @param effectiveWeight the current weight
+     * @param address the target's address; null while its host name is unresolved
      * @param reason the reason for the effective weight
      */
     public record TargetView(
@@ -57,7 +56,7 @@ public final class Views {
             List<SniRouteView> sniRoutes) {}
 
     /**
-     * @param mode the attachment mode; empty (null in JSON) if the data path is not attached
+     * @param mode the attachment mode; null if the data path is not attached
      * @param why the reason for that mode, or for not being attached
      */
     public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}
@@ -67,6 +66,11 @@ public final class Views {
     @Target(ElementType.RECORD_COMPONENT)
     public @interface ConfigShape {
         String value();
+    }
+
+    /** Milliseconds with three decimal places. */
+    public static double millis(Duration time) {
+        return time.toNanos() / 1000 / 1e3;
     }
 
     public static ProxyView of(ProxyStatus status) {
@@ -102,10 +106,7 @@ public final class Views {
     }
 
     public static InterfaceView of(HookStatus hook) {
-        return new InterfaceView(
-                hook.interfaceName(),
-                hook.attached(),
-                hook.why(),
-                hook.purposes().stream().sorted().toList());
+        List<Purpose> purposes = hook.purposes().stream().sorted().toList();
+        return new InterfaceView(hook.interfaceName(), hook.attached(), hook.why(), purposes);
     }
 }

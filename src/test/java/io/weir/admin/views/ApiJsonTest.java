@@ -13,6 +13,7 @@ class ApiJsonTest {
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             {"a": 1          | it ends too early; close each string and bracket (line 1, column 8)
             ["a              | it ends too early
+            [1,              | it ends too early
             {"a": [1}        | expected ']' (line 1, column 9)
             {}}              | '}'
             {} {}            | send one value
