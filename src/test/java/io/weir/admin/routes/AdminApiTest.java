@@ -159,6 +159,7 @@ class AdminApiTest {
                 "PUT | /api/v1/statistics | {\"enabled\": \"yes\"} | 422 | invalid",
                 "POST | /api/v1/rate-limits/source | {\"requests-per-sec\": 0, \"burst\": 1} | 422 | invalid",
                 "POST | /api/v1/rate-limits/backend | {\"requests-per-sec\": 1} | 422 | invalid",
+                "POST | /api/v1/rate-limits/source | {\"requests-per-sec\": null, \"burst\": 9} | 422 | invalid",
                 "POST | /api/v1/rate-limits/target | {\"requests-per-sec\": 1, \"burst\": 1} | 404 | unknown-path",
                 "PUT | /api/v1/proxies/web/targets | {\"host\": \"a.example\"} | 422 | invalid",
                 "POST | /api/v1/proxies/web/sni-routes | {} | 422 | invalid"
