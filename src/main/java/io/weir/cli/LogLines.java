@@ -18,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogLines extends LayoutBase<ILoggingEvent> {
 
-    /** The prefix of the line that a node logs once it is ready. The demo and scripts wait for that line. */
-    public static final String READY = "ready: ";
-
     private static final boolean JOURNAL = isJournal(System.getenv("JOURNAL_STREAM"), Path.of("/proc/self/fd/2"));
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm:ss.SSS").withZone(ZoneId.systemDefault());

@@ -2,7 +2,6 @@ package io.weir.cli.commands;
 
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
-import io.weir.cli.LogLines;
 import io.weir.cli.client.FileArgument;
 import io.weir.cli.render.ConfigurationSummary;
 import io.weir.model.Desired;
@@ -62,10 +61,8 @@ final class RunCommand extends Subcommand {
         node.attachments().forEach(log::info);
         Desired served = node.configuration().orElse(desired);
 
-        log.info(
-                LogLines.READY + "{}: {}",
-                Plural.of(served.proxies().size(), "proxy", "proxies"),
-                ConfigurationSummary.describe(served));
+        String proxies = Plural.of(served.proxies().size(), "proxy", "proxies");
+        log.info("ready: {}: {}", proxies, ConfigurationSummary.describe(served)); // scripts wait for "ready: "
         request.warnings().forEach(log::warn);
         ConfigurationSummary.warnings(desired).forEach(log::warn);
         stopped.await();

@@ -1,9 +1,10 @@
 package io.weir.cli.demo;
 
-import io.weir.cli.LogLines;
 import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
 import io.weir.model.Interrupts;
+import io.weir.node.host.ReadyFile;
+import io.weir.node.host.RuntimeFile;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -144,10 +145,10 @@ public final class Demo implements AutoCloseable {
                 """.formatted(SERVER_PORT, name, vip, server.apply(1), server.apply(2), server.apply(3));
     }
 
-    /** Starts Weir and waits until it logs that it is ready. A killed process leaves a stale ready file. */
     private DemoProcess startWeir() {
+        RuntimeFile.READY.of(PINS).remove(); // a killed node leaves its ready file behind
         DemoProcess weir = DemoProcess.start(DemoNetwork.BALANCER, List.of("run", "-c", config.toString()));
-        weir.await(line -> line.contains(" " + LogLines.READY));
+        weir.awaitCondition(() -> ReadyFile.isReady(PINS));
         return weir;
     }
 

@@ -1,7 +1,9 @@
 package io.weir.cli.demo;
 
+import io.weir.model.Interrupts;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** A child process of the demo, which runs a weir command in a network namespace. */
@@ -19,10 +22,13 @@ final class DemoProcess implements AutoCloseable {
     /** A generous timeout: even on a busy machine, only a hung process reaches it. */
     private static final int DEADLINE_SECONDS = 120;
 
+    private static final int POLL_MS = 20;
+
     private final String commandLine;
     private final Process process;
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final List<String> output = new ArrayList<>();
+    private boolean hasEnded;
 
     private DemoProcess(String commandLine, Process process) {
         this.commandLine = commandLine;
@@ -57,44 +63,39 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /**
-     * Waits for a matching line of output. Throws if the process ends first or the wait times out. The error message
-     * includes the process's last output.
-     */
+    /** Waits for a new line of output that matches, and returns that line. */
     String await(Predicate<String> wanted) {
+        int seen = output.size();
+        awaitCondition(() -> output.size() > seen && wanted.test(output.getLast()));
+        return output.getLast();
+    }
+
+    /** Tests a condition periodically and after each line of output. Throws if the process ends or hangs first. */
+    void awaitCondition(BooleanSupplier condition) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-        try {
-            while (true) {
-                String line = lines.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-                if (line == null || line.equals(END)) {
-                    throw new DemoFailure(
-                            "'weir " + commandLine + "' " + (line == null ? "timed out" : "ended") + lastOutput());
-                }
-                output.add(line);
-                if (wanted.test(line)) {
-                    return line;
-                }
+        while (!condition.getAsBoolean()) {
+            if (hasEnded || System.nanoTime() - deadline > 0) {
+                throw failure(hasEnded ? "ended" : "timed out");
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new DemoFailure("interrupted", e);
+            if (!Interrupts.await(this::pollOutput)) {
+                throw new DemoFailure("interrupted");
+            }
+        }
+    }
+
+    private void pollOutput() throws InterruptedException {
+        String line = lines.poll(POLL_MS, TimeUnit.MILLISECONDS);
+        if (END.equals(line)) {
+            hasEnded = true;
+        } else if (line != null) {
+            output.add(line);
         }
     }
 
     List<String> finish() {
-        try {
-            if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {
-                throw new DemoFailure("'weir " + commandLine + "' timed out" + lastOutput());
-            }
-            for (String line = lines.take(); !line.equals(END); line = lines.take()) {
-                output.add(line);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new DemoFailure("interrupted", e);
-        }
+        awaitCondition(() -> hasEnded);
         if (process.exitValue() != 0) {
-            throw new DemoFailure("'weir " + commandLine + "' failed" + lastOutput());
+            throw failure("failed");
         }
         return List.copyOf(output);
     }
@@ -116,28 +117,23 @@ final class DemoProcess implements AutoCloseable {
     @Override
     public void close() {
         process.destroy();
-        try {
-            if (!process.waitFor(5, TimeUnit.SECONDS)) {
-                kill();
-            }
-        } catch (InterruptedException e) {
-            kill();
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.await(() -> process.waitFor(5, TimeUnit.SECONDS));
+        kill();
     }
 
-    private String lastOutput() {
-        return output.isEmpty()
-                ? ""
-                : "; last output: " + String.join(" | ", output.subList(Math.max(0, output.size() - 3), output.size()));
+    private DemoFailure failure(String outcome) {
+        String last = String.join(" | ", output.subList(Math.max(0, output.size() - 3), output.size()));
+        return new DemoFailure(
+                "'weir " + commandLine + "' " + outcome + (output.isEmpty() ? "" : "; last output: " + last));
     }
 
     private void read() {
         try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
             output.lines().forEach(lines::add);
-        } catch (IOException | java.io.UncheckedIOException closed) {
+        } catch (IOException | UncheckedIOException closed) {
             // The process was killed. The lines that were already read stay in the queue.
         }
+        process.onExit().join();
         lines.add(END);
     }
 }
