@@ -223,8 +223,8 @@ public record NodeAddress(
             case UnknownHostException _ -> "its host name does not resolve";
             case ConnectException _ ->
                 "connection refused; is a node running there with :admin-api {:enabled true}? --url or -c select another node";
-            case SSLException refused
-            when refused.getCause() instanceof CertificateException ->
+            case SSLException _
+            when failed.getCause() instanceof CertificateException refused ->
                 "its certificate is not trusted (" + innermost(refused).getMessage() + "); "
                         + (isForAnotherName(refused)
                                 ? "it must have " + url.getHost() + " as a subjectAltName"
@@ -239,10 +239,9 @@ public record NodeAddress(
         return failed.getCause() == null ? failed : innermost(failed.getCause());
     }
 
-    /** Whether the certificate is for another host name. Java has no exception type for this, only a message. */
-    private static boolean isForAnotherName(SSLException refused) {
-        String why = String.valueOf(refused.getMessage());
-        return why.contains("subject alternative") || why.contains("No name matching");
+    /** The JDK's host name check throws a plain exception. An untrusted chain gives a subclass, or has a cause. */
+    private static boolean isForAnotherName(CertificateException refused) {
+        return refused.getClass() == CertificateException.class && refused.getCause() == null;
     }
 
     @Override

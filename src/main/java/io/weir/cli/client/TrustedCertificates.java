@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -86,7 +87,8 @@ final class TrustedCertificates {
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
             if (!chain[0].equals(wanted)) {
-                throw new CertificateException("it differs from the certificate in the node's configuration");
+                throw new CertificateException(
+                        new CertPathValidatorException("it differs from the certificate in the node's configuration"));
             }
         }
 

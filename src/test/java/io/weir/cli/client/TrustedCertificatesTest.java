@@ -111,7 +111,9 @@ class TrustedCertificatesTest {
                     .isEqualTo(ExitCode.DONE);
             assertThat(run("status", "-c", "node.edn", "--url", other.admin.url()))
                     .isEqualTo(ExitCode.UNREACHABLE);
-            assertThat(err.toString()).contains("it differs from the certificate in the node's configuration");
+            assertThat(err.toString())
+                    .contains("it differs from the certificate in the node's configuration")
+                    .endsWith("); pass its CA certificate with --ca-file\n");
         }
     }
 
