@@ -91,6 +91,10 @@ public final class NodeClient {
         return () -> join(result);
     }
 
+    public <T extends Record> Supplier<T> getAsync(String path, Class<T> view) {
+        return getAsync(path, parser -> ViewReader.parse(parser, view));
+    }
+
     private <T> T parse(String path, CliJson.Parsing<T> parsing) {
         try {
             HttpURLConnection http = NodeAddress.connected(request("GET", path, 0));

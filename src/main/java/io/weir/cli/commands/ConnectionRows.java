@@ -1,11 +1,13 @@
 package io.weir.cli.commands;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.ConnectionRoutes;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.ConnectionRoutes.FailedView;
 import io.weir.admin.routes.ConnectionRoutes.FailuresView;
 import io.weir.cli.ConnectionParser;
 import io.weir.cli.ControlCharacters;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.cli.render.Table;
@@ -58,6 +60,9 @@ final class ConnectionRows {
         }
     }
 
+    /** A page whose connections stay JSON, so that {@code --json} also prints fields that newer nodes add. */
+    private record RawPage(JsonNode connections) {}
+
     private ConnectionRows() {}
 
     /**
@@ -90,7 +95,7 @@ final class ConnectionRows {
 
     private static boolean print(NodeClient.Pending page, ConnectionPrinter printer) {
         if (printer.isJson()) {
-            return printer.printJson(page.json().path("connections"));
+            return printer.printJson(ViewReader.read(page.json(), RawPage.class).connections());
         }
         List<ConnectionView> rows = page.read(ConnectionParser::page);
         // Print a compact page in parts, so that the column widths do not depend on the path that the node supports.

@@ -31,8 +31,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
     public static NodeStatus of(NodeClient node) {
         Supplier<PoolsView> summary = PoolSummary.request(node);
         Supplier<List<DrainView>> drains = node.getAsync("drains", NodeStatus::uncancelledDrains);
-        Supplier<ClusterView> peers =
-                node.getAsync("cluster/status", parser -> ViewReader.parse(parser, ClusterView.class));
+        Supplier<ClusterView> peers = node.getAsync("cluster/status", ClusterView.class);
         return new NodeStatus(
                 node.address().url().toString(),
                 ViewReader.read(node.get("status"), StatusView.class),
@@ -68,7 +67,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
      */
     public static ObjectNode json(NodeClient client) {
         Supplier<JsonNode> health = client.getAsync("health", CliJson::tree);
-        Supplier<JsonNode> traffic = client.getAsync("traffic", CliJson::tree);
+        Supplier<TargetRow.RawTraffic> traffic = client.getAsync("traffic", TargetRow.RawTraffic.class);
         Supplier<JsonNode> circuits = client.getAsync("circuits", CliJson::tree);
         ObjectNode node = (ObjectNode) client.get("status");
         ObjectNode json = JsonNodeFactory.instance.objectNode();
@@ -77,7 +76,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         json.set("targets", TargetRow.json(health.get(), traffic.get()));
         json.set("circuits", circuits.get());
         json.set("drains", client.get("drains"));
-        traffic.get().path("failures").forEach(json.putArray("failures")::add);
+        json.putArray("failures").addAll(traffic.get().failures());
         json.set("verdicts", node.remove("verdicts"));
         json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // older nodes omit it
         json.set("obstacles", node.remove("obstacles"));

@@ -24,7 +24,7 @@ final class PoolSummary {
 
     /** Sends the request without waiting. The supplier waits for the result. */
     static Supplier<PoolsView> request(NodeClient node) {
-        Supplier<PoolsView> pools = node.getAsync("pools", parser -> ViewReader.parse(parser, PoolsView.class));
+        Supplier<PoolsView> pools = node.getAsync("pools", PoolsView.class);
         return () -> {
             try {
                 return pools.get();

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.routes.TrafficRoutes.FailureView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
 import io.weir.cli.ViewReader;
 import io.weir.model.TargetSource;
@@ -41,6 +42,14 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
     /** One proxy in the response of {@code GET health}. It has only the fields that commands print. */
     private record ProxyHealth(String proxyName, List<TargetHealthView> targets) {}
 
+    /** Like {@link ProxyHealth}, but the targets stay JSON. */
+    private record RawHealth(String proxyName, List<JsonNode> targets) {}
+
+    /** The response of {@code GET traffic}. The parts that {@code --json} prints stay JSON. */
+    record RawTraffic(List<RawCounters> targets, List<JsonNode> failures) {}
+
+    record RawCounters(@JsonUnwrapped Key key, JsonNode opened, JsonNode volume) {}
+
     Key key() {
         return new Key(proxyName, health.targetId());
     }
@@ -51,30 +60,31 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
      */
     public static JsonNode json(Iterable<JsonNode> health) {
         ArrayNode rows = JsonNodeFactory.instance.arrayNode();
-        for (JsonNode proxy : health) {
-            for (JsonNode target : proxy.path("targets")) {
-                rows.addObject()
-                        .<ObjectNode>set("proxy-name", proxy.path("proxy-name"))
-                        .setAll((ObjectNode) target);
+        for (JsonNode json : health) {
+            RawHealth proxy = ViewReader.read(json, RawHealth.class);
+            for (JsonNode target : proxy.targets()) {
+                rows.addObject().put("proxy-name", proxy.proxyName()).setAll((ObjectNode) target);
             }
         }
         return rows;
     }
 
     /** Flattens the health response into rows, and adds each target's counters from {@code GET traffic}. */
-    static JsonNode json(JsonNode health, JsonNode traffic) {
-        Map<List<String>, JsonNode> counters = new HashMap<>();
-        traffic.path("targets").forEach(row -> counters.put(keyOf(row), row));
-        Map<List<String>, Long> failed = new HashMap<>();
-        traffic.path("failures")
-                .forEach(row -> failed.merge(keyOf(row), row.path("connections").asLong(), Long::sum));
+    static JsonNode json(JsonNode health, RawTraffic traffic) {
+        Map<Key, RawCounters> counters = new HashMap<>();
+        traffic.targets().forEach(row -> counters.put(row.key(), row));
+        Map<Key, Long> failed = new HashMap<>();
+        for (JsonNode json : traffic.failures()) {
+            FailureView row = ViewReader.read(json, FailureView.class);
+            failed.merge(new Key(row.proxyName(), row.targetId().orElse("")), row.connections(), Long::sum);
+        }
         JsonNode rows = json(health);
-        for (JsonNode row : rows) {
-            JsonNode counted = counters.get(keyOf(row));
-            if (counted != null) {
-                ((ObjectNode) row).set("opened", counted.path("opened"));
-                ((ObjectNode) row).set("volume", counted.path("volume"));
-                ((ObjectNode) row).put("failed", failed.getOrDefault(keyOf(row), 0L));
+        for (JsonNode json : rows) {
+            RawCounters counted = counters.get(ViewReader.read(json, Key.class));
+            if (counted != null && json instanceof ObjectNode row) {
+                row.set("opened", counted.opened());
+                row.set("volume", counted.volume());
+                row.put("failed", failed.getOrDefault(counted.key(), 0L));
             }
         }
         return rows;
@@ -87,10 +97,6 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
             proxy.targets().forEach(target -> rows.add(new TargetRow(proxy.proxyName(), target)));
         }
         return rows;
-    }
-
-    private static List<String> keyOf(JsonNode row) {
-        return List.of(row.path("proxy-name").asText(), row.path("target-id").asText());
     }
 
     /**
