@@ -8,15 +8,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "apply",
-        description = {
-            "Apply a configuration file on all nodes",
-            "",
-            "The file's proxies and shared settings become a new revision, on all nodes or on none.",
-            "",
-            "Example: weir apply new.edn --confirm 60"
-        })
+@Command(name = "apply", description = """
+        Apply a configuration file on all nodes
+
+        The file's proxies and shared settings become a new revision, on all nodes or on none.
+
+        Example: weir apply new.edn --confirm 60""")
 final class ApplyCommand extends TextCommand {
 
     @Parameters(paramLabel = "FILE", description = "The new configuration; -c names the node's own file")

@@ -20,18 +20,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "backend",
-        description = {
-            "Print a script that prepares a server for direct return",
-            "",
-            "Run the script as root on the Linux server. It sets the VIP, the ARP settings and the tunnel, and "
-                    + "installs a systemd unit that does the same at each boot. It restricts a tunnel to packets from the "
-                    + "nodes, and clamps the MSS.",
-            "",
-            "Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the nodes' addresses are unknown "
-                    + "(use --from)."
-        })
+@Command(name = "backend", description = """
+        Print a script that prepares a server for direct return
+
+        Run the script as root on the Linux server. It sets the VIP, the ARP settings and the tunnel, and installs a \
+        systemd unit that does the same at each boot. It restricts a tunnel to packets from the nodes, and clamps \
+        the MSS.
+
+        Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the nodes' addresses are unknown (use \
+        --from).""")
 final class BackendCommand extends PrintingCommand {
 
     private static final int MIN_MTU = 1280;

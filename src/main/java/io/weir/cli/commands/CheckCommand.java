@@ -14,23 +14,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(
-        name = "check",
-        description = {
-            "Validate a configuration file",
-            "",
-            "Changes nothing. A requirement that this host does not meet is only a warning, because the file may be "
-                    + "meant for another host. Keys and certificates are checked if they are readable. As root, it also tests "
-                    + "whether the kernel accepts the BPF programs. If this host's service uses the file, anything that would "
-                    + "stop its next start is an error.",
-            "",
-            "--diff also shows what a reload would change on the running node, one value per line, as in "
-                    + "proxies[web].default-target[10.0.0.1:80].weight: 50 -> 30. It uses the admin API. If that does not "
-                    + "respond, or with --pin-path, it compares with the configuration that the node last loaded.",
-            "",
-            "Exit codes: 0 the file is valid; 2 it is invalid, too large for the data path, or the service would not "
-                    + "start; 3 --diff found no running node."
-        })
+@Command(name = "check", description = """
+        Validate a configuration file
+
+        Changes nothing. A requirement that this host does not meet is only a warning, because the file may be meant \
+        for another host. Keys and certificates are checked if they are readable. As root, it also tests whether the \
+        kernel accepts the BPF programs. If this host's service uses the file, anything that would stop its next \
+        start is an error.
+
+        --diff also shows what a reload would change on the running node, one value per line, as in \
+        proxies[web].default-target[10.0.0.1:80].weight: 50 -> 30. It uses the admin API. If that does not respond, \
+        or with --pin-path, it compares with the configuration that the node last loaded.
+
+        Exit codes: 0 the file is valid; 2 it is invalid, too large for the data path, or the service would not \
+        start; 3 --diff found no running node.""")
 final class CheckCommand extends PrintingCommand {
 
     @Mixin

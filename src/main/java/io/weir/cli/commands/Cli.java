@@ -132,8 +132,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
             for (Map.Entry<String, Supplier<Object>> command : group.commands()) {
                 CommandSpec spec =
                         Objects.requireNonNull(commands.get(command.getKey())).commandSpec();
-                list.append(
-                        "  %-13s%s\n".formatted(spec.name(), spec.usageMessage().description()[0]));
+                list.append("  %-13s%s\n".formatted(spec.name(), ManualPages.summary(spec)));
             }
         }
         return list.toString();

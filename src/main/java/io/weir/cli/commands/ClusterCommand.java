@@ -25,18 +25,15 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "cluster",
-        description = {
-            "Show or manage the cluster",
-            "",
-            "'status' shows this node's membership and replication, and 'nodes' lists all nodes. 'diff' shows how "
-                    + "their configurations differ. 'sync' synchronises with all peers and waits for the result. 'invite' "
-                    + "prints the command with which a new node joins. 'forget NODE' removes a dead node.",
-            "",
-            "Exit codes: 0 done; 1 sync did not complete or found no cluster, or diff found differences; 3 no node "
-                    + "responds."
-        })
+@Command(name = "cluster", description = """
+        Show or manage the cluster
+
+        'status' shows this node's membership and replication, and 'nodes' lists all nodes. 'diff' shows how their \
+        configurations differ. 'sync' synchronises with all peers and waits for the result. 'invite' prints the \
+        command with which a new node joins. 'forget NODE' removes a dead node.
+
+        Exit codes: 0 done; 1 sync did not complete or found no cluster, or diff found differences; 3 no node \
+        responds.""")
 final class ClusterCommand extends NodeCommand {
 
     private static final List<String> ACTIONS = List.of("status", "nodes", "sync", "diff", "invite", "forget");

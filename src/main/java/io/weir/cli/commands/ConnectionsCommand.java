@@ -23,22 +23,19 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(
-        name = "connections",
-        description = {
-            "List or end connections",
-            "",
-            "Lists the connections in the flow table that match all filter options. If no node is running, it reads "
-                    + "the pinned flow table instead, which needs root, and notes that on stderr.",
-            "",
-            "--failed lists the latest failed connections with their reasons.",
-            "",
-            "--delete ends the matching connections after a confirmation. Their clients get an RST. Drain the target "
-                    + "first, or they may reconnect to it.",
-            "",
-            "Exit codes of --delete: 0 done, or none matches; 1 not confirmed; 2 there is no terminal to confirm on; "
-                    + "3 no node responds."
-        })
+@Command(name = "connections", description = """
+        List or end connections
+
+        Lists the connections in the flow table that match all filter options. If no node is running, it reads the \
+        pinned flow table instead, which needs root, and notes that on stderr.
+
+        --failed lists the latest failed connections with their reasons.
+
+        --delete ends the matching connections after a confirmation. Their clients get an RST. Drain the target \
+        first, or they may reconnect to it.
+
+        Exit codes of --delete: 0 done, or none matches; 1 not confirmed; 2 there is no terminal to confirm on; 3 no \
+        node responds.""")
 final class ConnectionsCommand extends PrintingCommand {
 
     private static final int DEFAULT_LIMIT = 1000;

@@ -12,17 +12,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(
-        name = "doctor",
-        description = {
-            "Diagnose this host's network setup",
-            "",
-            "Checks the path between clients and backends, and suggests fixes. It changes nothing. It connects to "
-                    + "each peer and to each backend of a TCP service, and sends backends a few SYNs from client-side addresses"
-                    + " to see how the replies are routed.",
-            "",
-            "Exit codes: 0 no problem stops traffic; 1 at least one does."
-        })
+@Command(name = "doctor", description = """
+        Diagnose this host's network setup
+
+        Checks the path between clients and backends, and suggests fixes. It changes nothing. It connects to each \
+        peer and to each backend of a TCP service, and sends backends a few SYNs from client-side addresses to see \
+        how the replies are routed.
+
+        Exit codes: 0 no problem stops traffic; 1 at least one does.""")
 final class DoctorCommand extends PrintingCommand {
 
     @Option(

@@ -20,19 +20,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "drain",
-        description = {
-            "Stop sending new connections to a target",
-            "",
-            "Established connections continue. The target stays drained until 'weir undrain', also after its last "
-                    + "connection has ended or the drain has timed out.",
-            "",
-            "With --wait, the exit code is 0 if the last connection ended, and 1 if the drain timed out or was "
-                    + "cancelled. Interrupting the wait does not cancel the drain; repeat the command to keep waiting.",
-            "",
-            "Example: weir drain 10.0.0.1:8080 --wait --timeout 300 && ssh 10.0.0.1 reboot"
-        })
+@Command(name = "drain", description = """
+        Stop sending new connections to a target
+
+        Established connections continue. The target stays drained until 'weir undrain', also after its last \
+        connection has ended or the drain has timed out.
+
+        With --wait, the exit code is 0 if the last connection ended, and 1 if the drain timed out or was cancelled. \
+        Interrupting the wait does not cancel the drain; repeat the command to keep waiting.
+
+        Example: weir drain 10.0.0.1:8080 --wait --timeout 300 && ssh 10.0.0.1 reboot""")
 final class DrainCommand extends NodeCommand {
 
     static final String TARGET =

@@ -12,14 +12,11 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
-@Command(
-        name = "edit",
-        description = {
-            "Edit the configuration of all nodes",
-            "",
-            "Opens the current revision in the editor named by VISUAL or EDITOR, and applies the result on all nodes "
-                    + "or on none."
-        })
+@Command(name = "edit", description = """
+        Edit the configuration of all nodes
+
+        Opens the current revision in the editor named by VISUAL or EDITOR, and applies the result on all nodes or \
+        on none.""")
 final class EditCommand extends TextCommand {
 
     @Override

@@ -14,20 +14,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "explain",
-        description = {
-            "Show how a connection would be handled, and why",
-            "",
-            "Runs the data path's own code without changing anything. It shows the listener, rule, route, group, "
-                    + "target, source address and next hop, or the step that refuses the connection. For an existing "
-                    + "connection, it shows the flow record and the node that carries it. Without a client port, it shows each "
-                    + "target's share.",
-            "",
-            "Examples:",
-            "  weir explain 198.51.100.7 192.0.2.80:443 --sni shop.example.com",
-            "  weir explain [2001:db8:1::7]:40312 [2001:db8::80]:53 --udp"
-        })
+@Command(name = "explain", description = """
+        Show how a connection would be handled, and why
+
+        Runs the data path's own code without changing anything. It shows the listener, rule, route, group, target, \
+        source address and next hop, or the step that refuses the connection. For an existing connection, it shows \
+        the flow record and the node that carries it. Without a client port, it shows each target's share.
+
+        Examples:
+          weir explain 198.51.100.7 192.0.2.80:443 --sni shop.example.com
+          weir explain [2001:db8:1::7]:40312 [2001:db8::80]:53 --udp""")
 final class ExplainCommand extends NodeCommand {
 
     @Parameters(index = "0", paramLabel = "CLIENT[:PORT]", description = "The client's address")

@@ -25,16 +25,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "health",
-        description = {
-            "Show, override or check the health of targets",
-            "",
-            "With --check, the other options try settings that differ from the target's :health-check. Such a trial "
-                    + "does not affect the target's health.",
-            "",
-            "Exit codes: 0 done, or the check passed; 1 the check failed."
-        })
+@Command(name = "health", description = """
+        Show, override or check the health of targets
+
+        With --check, the other options try settings that differ from the target's :health-check. Such a trial does \
+        not affect the target's health.
+
+        Exit codes: 0 done, or the check passed; 1 the check failed.""")
 final class HealthCommand extends NodeCommand {
 
     private static final Set<String> FORCE_VALUES = Set.of("healthy", "unhealthy", "auto");

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "history",
-        description = {"List the revisions, or print one", "", "Example: weir history current > backup.edn"})
+@Command(name = "history", description = """
+        List the revisions, or print one
+
+        Example: weir history current > backup.edn""")
 final class HistoryCommand extends NodeCommand {
 
     @Parameters(arity = "0..1", paramLabel = "N", description = "The number or id of a revision, or current")

@@ -16,22 +16,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "import",
-        description = {
-            "Convert a keepalived, HAProxy or nginx configuration",
-            "",
-            "Prints Weir's configuration to stdout, and changes no file. Each line that cannot be converted exactly "
-                    + "is reported on stderr and in a comment, with advice. For keepalived, stderr also shows a new "
-                    + "keepalived.conf, without the virtual servers and with the lines that Weir needs. 'weir setup --from "
-                    + "FILE' writes both files.",
-            "",
-            "Example:",
-            "  weir import /etc/haproxy/haproxy.cfg > weir.edn",
-            "",
-            "Exit codes: 0 the behavior is the same, or the differences are harmless; 1 something would break, but "
-                    + "the rest is printed; 2 the file is unreadable, or invalid for its own program."
-        })
+@Command(name = "import", description = """
+        Convert a keepalived, HAProxy or nginx configuration
+
+        Prints Weir's configuration to stdout, and changes no file. Each line that cannot be converted exactly is \
+        reported on stderr and in a comment, with advice. For keepalived, stderr also shows a new keepalived.conf, \
+        without the virtual servers and with the lines that Weir needs. 'weir setup --from FILE' writes both files.
+
+        Example:
+          weir import /etc/haproxy/haproxy.cfg > weir.edn
+
+        Exit codes: 0 the behavior is the same, or the differences are harmless; 1 something would break, but the \
+        rest is printed; 2 the file is unreadable, or invalid for its own program.""")
 final class ImportCommand extends Subcommand {
 
     @Parameters(paramLabel = "FILE", description = "The other load balancer's main configuration file")

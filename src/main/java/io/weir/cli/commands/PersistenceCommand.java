@@ -16,15 +16,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(
-        name = "persistence",
-        description = {
-            "List or clear stored client-to-server assignments",
-            "",
-            "These are the assignments made by :session-persistence {:timeout-sec …}.",
-            "",
-            "Example: weir persistence --server 10.0.0.1 --clear"
-        })
+@Command(name = "persistence", description = """
+        List or clear stored client-to-server assignments
+
+        These are the assignments made by :session-persistence {:timeout-sec …}.
+
+        Example: weir persistence --server 10.0.0.1 --clear""")
 final class PersistenceCommand extends NodeCommand {
     @Option(names = "--proxy", paramLabel = "NAME", description = "Only the clients of this proxy's group")
     private @Nullable String proxy;

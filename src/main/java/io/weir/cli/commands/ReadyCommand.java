@@ -5,16 +5,13 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 
-@Command(
-        name = "ready",
-        description = {
-            "Exit with 0 if the node is ready for traffic",
-            "",
-            "A node is ready when its configuration is fully applied and it has received its peers' connections. No "
-                    + "API key is needed.",
-            "",
-            "Exit codes: 0 ready; 1 not ready, with the reason; 3 no node responds."
-        })
+@Command(name = "ready", description = """
+        Exit with 0 if the node is ready for traffic
+
+        A node is ready when its configuration is fully applied and it has received its peers' connections. No API \
+        key is needed.
+
+        Exit codes: 0 ready; 1 not ready, with the reason; 3 no node responds.""")
 final class ReadyCommand extends NodeCommand {
 
     @Override

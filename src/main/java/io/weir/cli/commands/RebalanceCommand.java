@@ -19,21 +19,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "rebalance",
-        description = {
-            "Move long-lived connections to underloaded targets",
-            "",
-            "Resets the surplus TCP connections of a proxy's overloaded targets, longest idle first. Meanwhile, new "
-                    + "connections go to the underloaded targets. Use it after adding a server, if the clients "
-                    + "reconnect by themselves. It shows its plan and asks for confirmation. Ctrl-C stops it.",
-            "",
-            "Exit codes: 0 the connections are balanced, or --dry-run; 1 refused, not confirmed, stopped by the node, "
-                    + "or the shares were not reached; 2 there is no terminal to confirm on; 3 no node responds; "
-                    + "130 Ctrl-C.",
-            "",
-            "Example: weir rebalance db --rate 10"
-        })
+@Command(name = "rebalance", description = """
+        Move long-lived connections to underloaded targets
+
+        Resets the surplus TCP connections of a proxy's overloaded targets, longest idle first. Meanwhile, new \
+        connections go to the underloaded targets. Use it after adding a server, if the clients reconnect by \
+        themselves. It shows its plan and asks for confirmation. Ctrl-C stops it.
+
+        Exit codes: 0 the connections are balanced, or --dry-run; 1 refused, not confirmed, stopped by the node, or \
+        the shares were not reached; 2 there is no terminal to confirm on; 3 no node responds; 130 Ctrl-C.
+
+        Example: weir rebalance db --rate 10""")
 final class RebalanceCommand extends NodeCommand {
 
     /** The number of progress lines that a whole rebalance prints. */

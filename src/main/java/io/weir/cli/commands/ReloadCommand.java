@@ -20,17 +20,14 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(
-        name = "reload",
-        description = {
-            "Reload the configuration file",
-            "",
-            "The running node applies the whole file or nothing, and the changes are printed. The request uses the "
-                    + "admin API. If that does not respond or refuses the key from -c, or with --pin-path, it uses SIGHUP.",
-            "",
-            "Exit codes: 0 done, or nothing changed; 1 the kernel refused a change, or a port could not be opened; 2 "
-                    + "the file is invalid; 3 no node is running. After 1 and 2, the previous configuration stays in effect."
-        })
+@Command(name = "reload", description = """
+        Reload the configuration file
+
+        The running node applies the whole file or nothing, and the changes are printed. The request uses the admin \
+        API. If that does not respond or refuses the key from -c, or with --pin-path, it uses SIGHUP.
+
+        Exit codes: 0 done, or nothing changed; 1 the kernel refused a change, or a port could not be opened; 2 the \
+        file is invalid; 3 no node is running. After 1 and 2, the previous configuration stays in effect.""")
 final class ReloadCommand extends PrintingCommand {
 
     @Mixin

@@ -9,9 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "rollback",
-        description = {"Restore an earlier revision on all nodes", "", "The earlier text becomes a new revision."})
+@Command(name = "rollback", description = """
+        Restore an earlier revision on all nodes
+
+        The earlier text becomes a new revision.""")
 final class RollbackCommand extends NodeCommand {
 
     @Parameters(

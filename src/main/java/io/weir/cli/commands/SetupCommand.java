@@ -24,24 +24,21 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(
-        name = "setup",
-        description = {
-            "Write the configuration files for this host",
-            "",
-            "Sets up a single load balancer, one of a pair, or one of many with BGP. Missing options are asked for, "
-                    + "or derived from this host's addresses and routes. The files are listed before they are written: weir.edn"
-                    + " and, as needed, addresses, keepalived.conf, bird.conf, drop-ins for systemd-networkd and a keyring. An existing file is kept with the "
-                    + "suffix .old, or .old.2 and so on.",
-            "",
-            "Examples:",
-            "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --target 10.0.0.2:8080",
-            "  weir setup --mode full-nat --vip 10.0.0.80 --target 10.0.0.1:8080 --peer 10.0.0.252",
-            "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254",
-            "  weir setup --mode dsr --vip 192.0.2.80 --target 10.0.0.1 --bgp 10.0.0.254 --peer 10.0.0.252",
-            "  weir setup --from /etc/keepalived/keepalived.conf --peer 10.0.0.252",
-            "  weir setup --undo"
-        })
+@Command(name = "setup", description = """
+        Write the configuration files for this host
+
+        Sets up a single load balancer, one of a pair, or one of many with BGP. Missing options are asked for, or \
+        derived from this host's addresses and routes. The files are listed before they are written: weir.edn and, \
+        as needed, addresses, keepalived.conf, bird.conf, drop-ins for systemd-networkd and a keyring. An existing \
+        file is kept with the suffix .old, or .old.2 and so on.
+
+        Examples:
+          weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --target 10.0.0.2:8080
+          weir setup --mode full-nat --vip 10.0.0.80 --target 10.0.0.1:8080 --peer 10.0.0.252
+          weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254
+          weir setup --mode dsr --vip 192.0.2.80 --target 10.0.0.1 --bgp 10.0.0.254 --peer 10.0.0.252
+          weir setup --from /etc/keepalived/keepalived.conf --peer 10.0.0.252
+          weir setup --undo""")
 final class SetupCommand extends Subcommand {
 
     @Option(names = "--vip", paramLabel = "ADDRESS", description = "The address that clients use; repeatable")

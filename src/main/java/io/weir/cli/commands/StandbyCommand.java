@@ -7,19 +7,16 @@ import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(
-        name = "standby",
-        description = {
-            "Hand this node's traffic over to the other nodes",
-            "",
-            "Waits until the other nodes have replicated this node's connections, then moves the VIPs by BGP or VRRP,"
-                    + " so that the connections continue. It refuses if no other node can take the VIPs. The node stays in "
-                    + "standby, also after a reboot, until 'weir standby --off'.",
-            "",
-            "Exit codes: 0 the VIPs have moved; 1 they have not, with the reason; 3 no node responds.",
-            "",
-            "Example: weir standby && reboot"
-        })
+@Command(name = "standby", description = """
+        Hand this node's traffic over to the other nodes
+
+        Waits until the other nodes have replicated this node's connections, then moves the VIPs by BGP or VRRP, so \
+        that the connections continue. It refuses if no other node can take the VIPs. The node stays in standby, \
+        also after a reboot, until 'weir standby --off'.
+
+        Exit codes: 0 the VIPs have moved; 1 they have not, with the reason; 3 no node responds.
+
+        Example: weir standby && reboot""")
 final class StandbyCommand extends NodeCommand {
 
     @Option(names = "--off", description = "Leave standby")

@@ -19,17 +19,13 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(
-        name = "status",
-        description = {
-            "Show problems, pools and traffic",
-            "",
-            "Lists the current problems, then each target with its weight and health, then failed connections, "
-                    + "circuits, drains, VIPs and packet counts. -v adds the interfaces and their modes.",
-            "",
-            "If no node is running, it reads the pinned data path instead, which needs root, and notes that on "
-                    + "stderr."
-        })
+@Command(name = "status", description = """
+        Show problems, pools and traffic
+
+        Lists the current problems, then each target with its weight and health, then failed connections, circuits, \
+        drains, VIPs and packet counts. -v adds the interfaces and their modes.
+
+        If no node is running, it reads the pinned data path instead, which needs root, and notes that on stderr.""")
 final class StatusCommand extends PrintingCommand {
 
     @Mixin

@@ -16,15 +16,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "target",
-        description = {
-            "Add, remove or reweight a target on all nodes",
-            "",
-            "The change becomes a new revision.",
-            "",
-            "Example: weir target add web 10.0.0.3:8080"
-        })
+@Command(name = "target", description = """
+        Add, remove or reweight a target on all nodes
+
+        The change becomes a new revision.
+
+        Example: weir target add web 10.0.0.3:8080""")
 final class TargetCommand extends NodeCommand {
 
     @Parameters(index = "0", paramLabel = "ACTION", description = "add, remove or weight")

@@ -22,16 +22,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(
-        name = "top",
-        description = {
-            "Show live traffic by target, the busiest first",
-            "",
-            "In a terminal, the page refreshes until you press q. The keys n, a, b, p and t sort by new connections, "
-                    + "active connections, bytes, packets and target; r reverses the order.",
-            "",
-            "Without a terminal, it prints one page, or the number given with -n."
-        })
+@Command(name = "top", description = """
+        Show live traffic by target, the busiest first
+
+        In a terminal, the page refreshes until you press q. The keys n, a, b, p and t sort by new connections, \
+        active connections, bytes, packets and target; r reverses the order.
+
+        Without a terminal, it prints one page, or the number given with -n.""")
 final class TopCommand extends NodeCommand {
 
     private static final double SHORTEST_SECONDS = 0.1;

@@ -30,18 +30,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(
-        name = "trace",
-        description = {
-            "Show packets live as they pass the data path",
-            "",
-            "Shows each packet before and after, with the verdict and its reason. Unlike tcpdump, it works in every "
-                    + "XDP mode. It shows at most 1,000 packets a second and counts the rest. It needs the full-access key, and"
-                    + " only one trace can run at a time. It ends with Ctrl-C, or when its output is closed.",
-            "",
-            "Example:",
-            "  weir trace --client 198.51.100.7 --pcap client.pcapng"
-        })
+@Command(name = "trace", description = """
+        Show packets live as they pass the data path
+
+        Shows each packet before and after, with the verdict and its reason. Unlike tcpdump, it works in every XDP \
+        mode. It shows at most 1,000 packets a second and counts the rest. It needs the full-access key, and only \
+        one trace can run at a time. It ends with Ctrl-C, or when its output is closed.
+
+        Example:
+          weir trace --client 198.51.100.7 --pcap client.pcapng""")
 final class TraceCommand extends NodeCommand {
 
     private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss.SSSSSS", Locale.ROOT);

@@ -119,11 +119,9 @@ public record ManualPages(CommandLine program) {
         return command.getHelp().synopsis(0).replaceAll("\\s+", " ").strip();
     }
 
-    private static String summary(CommandSpec spec) {
-        return String.join("\n", spec.usageMessage().description())
-                .split("\n\n")[0]
-                .replace('\n', ' ')
-                .strip();
+    /** Returns the first line of a command's description. */
+    public static String summary(CommandSpec spec) {
+        return spec.usageMessage().description()[0].split("\n")[0];
     }
 
     /** Formats paragraphs that are separated by empty lines. Indented lines, such as examples, keep their layout. */
