@@ -2,6 +2,7 @@ package io.weir.cli;
 
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A command that failed. Each problem is one line that says what failed, where, and what to do. */
 public final class CommandFailure extends RuntimeException {
@@ -37,18 +38,47 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(ExitCode.USAGE, problem);
     }
 
+    public static CommandFailure usage(String problem, Throwable cause) {
+        return new CommandFailure(ExitCode.USAGE, problem, cause);
+    }
+
+    public static CommandFailure failed(String problem) {
+        return new CommandFailure(ExitCode.FAILED, problem);
+    }
+
+    public static CommandFailure failed(String problem, Throwable cause) {
+        return new CommandFailure(ExitCode.FAILED, problem, cause);
+    }
+
+    public static CommandFailure unreachable(String problem) {
+        return new CommandFailure(ExitCode.UNREACHABLE, problem);
+    }
+
     /** Runs the parser of an option's value. An {@link IllegalArgumentException} becomes a usage error. */
     public static <T> T parsing(String option, Supplier<T> parser) {
         try {
             return parser.get();
         } catch (IllegalArgumentException invalid) {
-            throw new CommandFailure(ExitCode.USAGE, option + ": " + invalid.getMessage(), invalid);
+            throw usage(option + ": " + invalid.getMessage(), invalid);
         }
     }
 
     public static void refuseIf(boolean condition, String problem) {
         if (condition) {
             throw usage(problem);
+        }
+    }
+
+    public static void refuseIfAny(List<String> problems) {
+        if (!problems.isEmpty()) {
+            throw new CommandFailure(ExitCode.USAGE, problems);
+        }
+    }
+
+    /** Checks an option's value, which is null if the option was not given. Both limits are inclusive. */
+    public static void requireRange(String option, @Nullable Number value, long min, long max) {
+        if (value != null && (value.longValue() < min || value.longValue() > max)) {
+            throw usage(option + " must be from " + min + " to " + max + ", not " + value);
         }
     }
 

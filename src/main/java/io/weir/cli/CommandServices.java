@@ -12,12 +12,10 @@ import java.io.Console;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
-/**
- * Everything that commands need from the host, as an interface so that tests can replace it. Every method throws {@link
- * CommandFailure} if it fails.
- */
+/** Everything that commands need from the host, so that tests can replace it. Methods throw {@link CommandFailure}. */
 public interface CommandServices {
 
     /** Preloads what a node needs for its start. This runs in the background while the configuration is parsed. */
@@ -34,27 +32,22 @@ public interface CommandServices {
 
     /** Asks the user a question in the terminal. Returns the answer; empty without a terminal. */
     default Optional<String> ask(String question) {
-        Console console = System.console();
-        return console == null || !console.isTerminal()
-                ? Optional.empty()
-                : Optional.of(
-                        Optional.ofNullable(console.readLine("%s", question)).orElse(""));
+        return terminal().map(console -> Objects.requireNonNullElse(console.readLine("%s", question), ""));
     }
 
     /** Like {@link #ask}, but also returns empty at EOF, so that callers do not repeat a question forever. */
     default Optional<String> askUnlessEnded(String question) {
-        return Optional.ofNullable(System.console())
-                .filter(Console::isTerminal)
-                .map(console -> console.readLine("%s", question));
+        return terminal().map(console -> console.readLine("%s", question));
+    }
+
+    private static Optional<Console> terminal() {
+        return Optional.ofNullable(System.console()).filter(Console::isTerminal);
     }
 
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
-    /**
-     * Like {@link #load}, but tolerates an allow or deny list file that is missing, invalid or empty. The last good
-     * content of that file is used instead.
-     */
+    /** Like {@link #load}, but uses the last good content of an access list that is missing, invalid or empty. */
     Configuration loadForStart(Path file);
 
     /**
@@ -77,19 +70,13 @@ public interface CommandServices {
     /** Returns the configuration to run: the stored revision if {@code :revisions} is on, otherwise {@code own}. */
     Desired served(Desired own, Path file);
 
-    /**
-     * Sends an invitation token to a cluster node. Returns the cluster's keyring and a configuration file, separated by
-     * a NUL character.
-     */
+    /** Sends an invitation token to a node. Returns the cluster's keyring, a NUL, and a configuration file. */
     String join(String node, String token);
 
     /** Finds the node that uses a configuration file, even if the file has errors and {@link #load} refuses it. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
-    /**
-     * Returns the problems that would prevent the next start of Weir's systemd service, one line each. Returns an empty
-     * list if the service does not use this configuration file.
-     */
+    /** Lists the problems that would prevent the systemd service's next start; none if it does not use this file. */
     List<String> stopsService(Path file, Desired desired);
 
     /**
@@ -104,10 +91,7 @@ public interface CommandServices {
     /** Lists what the configuration needs but this host currently lacks, one line each. */
     List<String> missingOnHost(Desired desired);
 
-    /**
-     * Lists the less serious problems among those that {@link #missingOnHost} reports. Such a problem affects only some
-     * clients, or has no effect until a failover.
-     */
+    /** Lists those problems of {@link #missingOnHost} that affect only some clients, or only a failover. */
     List<String> risksOnHost(Desired desired);
 
     /** Creates a configuration with one proxy. The target has the form {@code 10.0.0.1:80} or {@code [::1]:80}. */

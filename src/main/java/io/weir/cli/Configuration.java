@@ -39,9 +39,6 @@ public record Configuration(
 
     /** @throws CommandFailure if a configured key or certificate is invalid */
     public void requireUsableFiles() {
-        List<String> unusable = unusableFiles.get();
-        if (!unusable.isEmpty()) {
-            throw new CommandFailure(ExitCode.USAGE, unusable);
-        }
+        CommandFailure.refuseIfAny(unusableFiles.get());
     }
 }

@@ -32,19 +32,14 @@ public final class Failures {
         } catch (RefusedException e) {
             throw new CommandFailure(exitCode(e), String.valueOf(e.getMessage()), e);
         } catch (IllegalStateException e) {
-            throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
+            throw CommandFailure.failed(String.valueOf(e.getMessage()), e);
         } catch (LinkageError e) {
-            // A LinkageError can mean that libbpf failed to load. Try to load libbpf again: if that is the problem,
-            // this call throws a clearer error.
-            ofKernel(LibbpfLibrary::load);
+            ofKernel(LibbpfLibrary::load); // throws a clearer error if the cause is that libbpf cannot be loaded
             throw e;
         }
     }
 
-    /**
-     * Chooses the exit code. A temporary failure gets {@link ExitCode#FAILED}, because systemd would not restart the
-     * service after {@link ExitCode#USAGE}.
-     */
+    /** A temporary failure must not get {@link ExitCode#USAGE}, after which systemd does not restart the service. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

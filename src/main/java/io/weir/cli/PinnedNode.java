@@ -8,10 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 
-/**
- * Direct access to the node whose BPF objects are pinned under one bpffs directory. Every method throws {@link
- * CommandFailure} if it fails.
- */
+/** Direct access to a node through its pinned BPF objects. Methods throw {@link CommandFailure}. */
 public interface PinnedNode {
 
     /** Signals the node to reload its configuration file, waits for the result, and returns the changes. */
@@ -19,12 +16,7 @@ public interface PinnedNode {
 
     List<Change> difference(Desired wanted);
 
-    /**
-     * Removes the data path.
-     *
-     * @param force whether to remove it even if this host holds VIPs by VRRP or BGP
-     * @return one line for each removed item
-     */
+    /** Removes the data path, and lists the removed items. Needs {@code force} if this host holds VIPs. */
     List<String> detach(boolean force);
 
     StatusView status();

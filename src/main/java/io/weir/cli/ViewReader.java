@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.weir.admin.views.ViewJson;
@@ -46,11 +47,7 @@ public final class ViewReader {
         }
     }
 
-    /**
-     * A component of a record.
-     *
-     * @param key the name of its JSON field; null if the component is annotated with {@code @JsonUnwrapped}
-     */
+    /** @param key the name of the JSON field; null if the record component is {@code @JsonUnwrapped} */
     private record Component(@Nullable SerializedString key, Reader reader) {}
 
     private record RecordReader(Constructor<?> constructor, Component[] components, Map<String, Integer> positions)
@@ -96,10 +93,8 @@ public final class ViewReader {
             try {
                 return constructor.newInstance(values);
             } catch (ReflectiveOperationException failed) {
-                throw new IllegalStateException(
-                        "cannot read the node's response as "
-                                + constructor.getDeclaringClass().getSimpleName(),
-                        failed);
+                String view = constructor.getDeclaringClass().getSimpleName();
+                throw new IllegalStateException("cannot read the node's response as " + view, failed);
             }
         }
     }
@@ -150,10 +145,7 @@ public final class ViewReader {
         return view.cast(recordReader(view).read(object));
     }
 
-    /**
-     * Reads a JSON object straight from the parser, without building a JSON tree. Skips the fields that the record
-     * class {@code view} does not have.
-     */
+    /** Reads a JSON object straight from the parser, without building a JSON tree. */
     public static <T extends Record> T parse(JsonParser parser, Class<T> view) throws IOException {
         return view.cast(recordReader(view).parse(parser));
     }
@@ -180,11 +172,9 @@ public final class ViewReader {
 
     /** Filters a JSON array. Returns the original JSON elements, so that {@code --json} also prints unknown fields. */
     public static <T extends Record> JsonNode filter(JsonNode array, Class<T> view, Predicate<T> wanted) {
-        return JsonNodeFactory.instance
-                .arrayNode()
-                .addAll(array.valueStream()
-                        .filter(object -> wanted.test(read(object, view)))
-                        .toList());
+        ArrayNode found = JsonNodeFactory.instance.arrayNode();
+        array.valueStream().filter(object -> wanted.test(read(object, view))).forEach(found::add);
+        return found;
     }
 
     private static RecordReader recordReader(Class<?> view) {

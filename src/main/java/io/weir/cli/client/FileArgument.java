@@ -12,12 +12,7 @@ public final class FileArgument {
     @Parameters(index = "0", arity = "0..1", paramLabel = "FILE", description = "Configuration file, as with -c")
     private @Nullable Path file;
 
-    /**
-     * Returns the configuration file, which is given either as a positional argument or with -c. Throws if the two name
-     * different files.
-     *
-     * @param option the value of -c
-     */
+    /** Returns this argument, or else the value of -c. Throws if the two name different files. */
     public Optional<Path> or(@Nullable Path option) {
         refuseIf(
                 file != null && option != null && !file.equals(option),

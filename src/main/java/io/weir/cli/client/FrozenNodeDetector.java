@@ -2,10 +2,12 @@
 package io.weir.cli.client;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
+import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
@@ -25,37 +27,33 @@ record FrozenNodeDetector(Duration interval, Duration timeout) {
      * @param timesOut sends a probe with the given timeout, and returns whether it timed out
      * @param frozen supplies the failure to throw if a probe times out
      */
-    <T> T await(Supplier<T> request, Predicate<Duration> timesOut, Supplier<CommandFailure> frozen) {
-        CompletableFuture<T> result =
-                CompletableFuture.supplyAsync(request, Thread.ofPlatform().daemon()::start);
-        CompletableFuture<Object> first = CompletableFuture.anyOf(result, watch(result, timesOut));
-        try {
-            first.get();
-            if (!result.isDone()) {
-                throw frozen.get();
+    <T> T await(Callable<T> request, Predicate<Duration> timesOut, Supplier<CommandFailure> frozen) throws IOException {
+        FutureTask<T> result = new FutureTask<>(request);
+        Thread.ofPlatform().daemon().start(result);
+        Thread.ofPlatform().daemon().start(() -> {
+            while (outlastsInterval(result)) {
+                if (timesOut.test(timeout)) {
+                    result.cancel(false);
+                    return;
+                }
             }
+        });
+        try {
             return result.get();
+        } catch (CancellationException probeTimedOut) {
+            throw frozen.get();
         } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof IOException cause) {
+                throw cause;
+            }
             throw failed.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new CommandFailure(ExitCode.FAILED, "interrupted before the node responded", interrupted);
+            throw CommandFailure.failed("interrupted before the node responded", interrupted);
         }
     }
 
-    /** Completes when the request has ended, or a probe has timed out. */
-    private CompletableFuture<Void> watch(CompletableFuture<?> request, Predicate<Duration> timesOut) {
-        return CompletableFuture.runAsync(
-                () -> {
-                    boolean isFrozen = false;
-                    while (!isFrozen && outlastsInterval(request)) {
-                        isFrozen = timesOut.test(timeout);
-                    }
-                },
-                Thread.ofPlatform().daemon()::start);
-    }
-
-    private boolean outlastsInterval(CompletableFuture<?> request) {
+    private boolean outlastsInterval(FutureTask<?> request) {
         try {
             request.get(interval.toMillis(), TimeUnit.MILLISECONDS);
             return false;

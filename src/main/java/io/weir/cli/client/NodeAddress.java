@@ -2,6 +2,8 @@ package io.weir.cli.client;
 
 import static io.weir.cli.CommandFailure.refuseIf;
 
+import io.weir.admin.HttpError;
+import io.weir.admin.HttpError.ErrorView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
@@ -23,6 +25,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -58,35 +62,28 @@ public record NodeAddress(
         Optional<URI> named = options.url(services).map(NodeAddress::parse);
         Optional<NodeLocation> file = config.flatMap(path -> locate(path, named.isPresent(), services, note));
         Optional<AdminApi> api = file.map(NodeLocation::adminApi);
-        return new NodeAddress(
-                named.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT))),
-                options.keyFile(services)
-                        .map(NodeAddress::read)
-                        // There is no command-line option for the key, because all local users can read command lines.
-                        .or(() -> services.nonBlank("WEIR_KEY")
-                                .map(text -> key(text.getBytes(StandardCharsets.UTF_8), "WEIR_KEY")))
-                        .or(() -> api.flatMap(NodeAddress::key)),
-                options.caFile(services)
-                        .map(TrustedCertificates::signedBy)
-                        .or(() -> api.flatMap(AdminApi::tls).map(tls -> TrustedCertificates.only(tls.certificate()))),
-                file.map(NodeLocation::pinPath),
-                api.filter(settings -> named.isEmpty() && !settings.enabled())
-                        .flatMap(_ -> config)
-                        .map(path ->
-                                path + " does not enable the admin API: set :admin-api {:enabled true} under :settings,"
-                                        + " or name a node with --url"),
-                named.isPresent());
+        URI url = named.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT)));
+        // There is no command-line option for the key, because all local users can read command lines.
+        Optional<String> key = options.keyFile(services)
+                .map(NodeAddress::read)
+                .or(() -> services.nonBlank("WEIR_KEY")
+                        .map(text -> key(text.getBytes(StandardCharsets.UTF_8), "WEIR_KEY")))
+                .or(() -> api.flatMap(NodeAddress::key));
+        Optional<SSLContext> trust =
+                options.caFile(services).map(TrustedCertificates::signedBy).or(() -> api.flatMap(NodeAddress::trust));
+        Optional<String> whyDisabled = api.filter(settings -> named.isEmpty() && !settings.enabled())
+                .map(_ -> config.orElseThrow() + " does not enable the admin API: set :admin-api {:enabled true} under"
+                        + " :settings, or name a node with --url");
+        return new NodeAddress(url, key, trust, file.map(NodeLocation::pinPath), whyDisabled, named.isPresent());
     }
 
     /** Returns the address of this host's node from its settings alone, ignoring the environment. */
     public static NodeAddress of(AdminApi api) {
-        return new NodeAddress(
-                url(api),
-                key(api),
-                api.tls().map(tls -> TrustedCertificates.only(tls.certificate())),
-                Optional.empty(),
-                Optional.empty(),
-                false);
+        return new NodeAddress(url(api), key(api), trust(api), Optional.empty(), Optional.empty(), false);
+    }
+
+    private static Optional<SSLContext> trust(AdminApi api) {
+        return api.tls().map(tls -> TrustedCertificates.only(tls.certificate()));
     }
 
     /**
@@ -149,16 +146,12 @@ public record NodeAddress(
     }
 
     private static URI url(AdminApi api) {
-        String host = api.bind().isUnspecified()
-                ? api.bind().family() == IpAddress.Family.V4 ? "127.0.0.1" : "[::1]"
-                : api.bind().beforePort();
+        String loopback = api.bind().family() == IpAddress.Family.V4 ? "127.0.0.1" : "[::1]";
+        String host = api.bind().isUnspecified() ? loopback : api.bind().beforePort();
         return URI.create((api.tls().isPresent() ? "https://" : "http://") + host + ":" + api.port());
     }
 
-    /**
-     * Returns the key from the configuration file, or from the first key file that this user can read. Prefers the
-     * full-access key to the read-only one.
-     */
+    /** Returns the configured key, or else reads the first readable key file: full access before read-only. */
     private static Optional<String> key(AdminApi api) {
         return api.apiKey()
                 .or(() -> Stream.concat(api.apiKeyFile().stream(), api.readOnlyKeyFile().stream())
@@ -168,25 +161,23 @@ public record NodeAddress(
     }
 
     private static String read(Path file) {
-        String what = "the key file " + KeyFile.name(file);
+        String origin = "the key file " + KeyFile.name(file);
         try {
-            return key(Files.readAllBytes(file), what);
+            return key(Files.readAllBytes(file), origin);
         } catch (NoSuchFileException missing) {
             // The user may have entered the secret key in place of the file name. So do not attach the original
             // exception, whose message contains that name.
-            throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
+            throw CommandFailure.usage(origin + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    what + " cannot be read: " + KeyFile.reason(unreadable) + "; name another one",
-                    unreadable);
+            throw CommandFailure.usage(
+                    origin + " cannot be read: " + KeyFile.reason(unreadable) + "; name another one", unreadable);
         }
     }
 
-    /** Parses an API key. Errors never quote the secret text; {@code what} tells the user where it came from. */
-    private static String key(byte[] text, String what) {
+    /** Parses an API key. Errors never quote the secret text; they name its {@code origin} instead. */
+    private static String key(byte[] text, String origin) {
         String key = KeyFile.text(text);
-        refuseIf(!key.matches("[\\x21-\\x7e]+"), what + " holds no key: a key is one line without blanks");
+        refuseIf(!key.matches("[\\x21-\\x7e]+"), origin + " holds no key: a key is one line without blanks");
         return key;
     }
 
@@ -209,11 +200,37 @@ public record NodeAddress(
         }
     }
 
-    CommandFailure unreachable(IOException failed) {
-        return new CommandFailure(ExitCode.UNREACHABLE, "cannot reach the node at " + url + ": " + why(failed), failed);
+    /** Turns an error response of the admin API into a message and an exit code. */
+    CommandFailure refusal(int status, ErrorView error) {
+        String message = error.error().isEmpty() ? "HTTP " + status : error.error();
+        String node = "the node at " + url;
+        String keyAdvice = (key.isPresent() ? "a different API key" : "an API key")
+                + ": pass the key file with --key-file, or the node's configuration with -c";
+        return switch (status) {
+            case 401 -> new CommandFailure(ExitCode.UNSUPPORTED, node + " requires " + keyAdvice);
+            case 403 -> new CommandFailure(ExitCode.UNSUPPORTED, node + " refused the request: " + message);
+            case 400, 422 -> new CommandFailure(ExitCode.USAGE, details(message, error.details()));
+            default -> CommandFailure.failed(message);
+        };
     }
 
-    private String why(IOException failed) {
+    private static List<String> details(String message, List<HttpError.Detail> details) {
+        List<String> lines = new ArrayList<>();
+        boolean isSingle = details.size() == 1;
+        for (HttpError.Detail detail : details) {
+            // A path that starts with "?" names a query parameter, which the user gave as an option.
+            String path = isSingle ? detail.path().replaceFirst("^\\?", "") : detail.path();
+            lines.add(isSingle && path.isEmpty() ? detail.message() : path + ": " + detail.message());
+        }
+        return lines.isEmpty() ? List.of(message) : lines;
+    }
+
+    CommandFailure unreachable(IOException failed) {
+        return new CommandFailure(
+                ExitCode.UNREACHABLE, "cannot reach the node at " + url + ": " + reason(failed), failed);
+    }
+
+    private String reason(IOException failed) {
         return switch (failed) {
             case ConnectTimeoutException _ ->
                 "no response within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";

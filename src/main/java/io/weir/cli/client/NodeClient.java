@@ -7,7 +7,6 @@ import io.weir.admin.HttpError.ErrorView;
 import io.weir.admin.routes.StatusRoutes.ReadyView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import java.io.BufferedInputStream;
 import java.io.BufferedReader;
@@ -24,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -62,8 +62,8 @@ public final class NodeClient {
 
     NodeClient(NodeAddress address, FrozenNodeDetector frozenNodes) {
         this.frozenNodes = frozenNodes;
-        address.whyDisabled().ifPresent(why -> {
-            throw new CommandFailure(ExitCode.UNREACHABLE, why);
+        address.whyDisabled().ifPresent(reason -> {
+            throw CommandFailure.unreachable(reason);
         });
         this.address = address;
         this.tls = address.trust().map(SSLContext::getSocketFactory);
@@ -78,6 +78,10 @@ public final class NodeClient {
         return json(send("GET", API + path, Optional.empty()));
     }
 
+    public <T extends Record> T get(String path, Class<T> view) {
+        return ViewReader.read(get(path), view);
+    }
+
     /** Sends a GET without waiting for the response, so that requests can overlap. */
     public Pending getAsync(String path) {
         return new Pending(API + path);
@@ -85,9 +89,7 @@ public final class NodeClient {
 
     /** Sends a GET, and parses the response on another thread as it arrives. The supplier waits for the result. */
     public <T> Supplier<T> getAsync(String path, CliJson.Parsing<T> parsing) {
-        CompletableFuture<T> result = CompletableFuture.supplyAsync(
-                () -> frozenNodes.await(() -> parse(API + path, parsing), this::probeTimesOut, () -> frozen(false)),
-                Thread.ofPlatform().daemon()::start);
+        CompletableFuture<T> result = inBackground(() -> watched(false, () -> parse(API + path, parsing)));
         return () -> join(result);
     }
 
@@ -95,16 +97,12 @@ public final class NodeClient {
         return getAsync(path, parser -> ViewReader.parse(parser, view));
     }
 
-    private <T> T parse(String path, CliJson.Parsing<T> parsing) {
+    private <T> T parse(String path, CliJson.Parsing<T> parsing) throws IOException {
+        HttpURLConnection http = NodeAddress.connected(request("GET", path, 0));
         try {
-            HttpURLConnection http = NodeAddress.connected(request("GET", path, 0));
-            try {
-                return CliJson.read(body(http), parsing);
-            } catch (JsonProcessingException notJson) {
-                throw notWeir("HTTP " + http.getResponseCode() + " without JSON");
-            }
-        } catch (IOException failed) {
-            throw address.unreachable(failed);
+            return CliJson.read(body(http), parsing);
+        } catch (JsonProcessingException notJson) {
+            throw notWeir("HTTP " + http.getResponseCode() + " without JSON");
         }
     }
 
@@ -115,6 +113,10 @@ public final class NodeClient {
             throw refusal(new Response(http.getResponseCode(), error == null ? new byte[0] : error.readAllBytes()));
         }
         return http.getInputStream();
+    }
+
+    private static <T> CompletableFuture<T> inBackground(Supplier<T> request) {
+        return CompletableFuture.supplyAsync(request, Thread.ofPlatform().daemon()::start);
     }
 
     private static <T> T join(CompletableFuture<T> request) {
@@ -130,9 +132,8 @@ public final class NodeClient {
         private final CompletableFuture<Response> response;
 
         private Pending(String path) {
-            this.response = CompletableFuture.supplyAsync(
-                    () -> send("GET", path, Optional.empty(), prefix::complete),
-                    Thread.ofPlatform().daemon()::start);
+            this.response =
+                    inBackground(() -> watched(false, () -> exchange("GET", path, Optional.empty(), prefix::complete)));
             response.whenComplete((_, _) -> prefix.complete(new byte[0]));
         }
 
@@ -157,10 +158,7 @@ public final class NodeClient {
             }
         }
 
-        /**
-         * Returns a top-level string field. If the field is in the first bytes of the response, this does not wait for
-         * the rest.
-         */
+        /** Returns a top-level string field. Waits for the whole response only if the first bytes lack the field. */
         public Optional<String> peek(String field) {
             return CliJson.peek(prefix.join(), field)
                     .or(() -> CliJson.peek(join(response).body(), field));
@@ -208,37 +206,30 @@ public final class NodeClient {
     }
 
     /**
-     * Posts to a path that responds with server-sent events, and reads them until the reader stops or the node closes
-     * the stream.
-     *
-     * @param reader receives each event's data, and returns whether to continue
-     * @return true if the reader stopped, false if the stream ended
+     * Sends a POST, and passes the data of each server-sent event to the reader, which returns whether to continue.
+     * Returns true if the reader stopped, and false if the stream ended.
      */
     public boolean stream(String path, Predicate<JsonNode> reader) {
-        return frozenNodes.await(() -> readEvents(path, reader), this::probeTimesOut, () -> frozen(false));
+        return watched(false, () -> readEvents(path, reader));
     }
 
-    private boolean readEvents(String path, Predicate<JsonNode> reader) {
+    private boolean readEvents(String path, Predicate<JsonNode> reader) throws IOException {
+        HttpURLConnection http = NodeAddress.connected(request("POST", API + path, 0));
+        http.getOutputStream().close();
+        BufferedReader lines = new BufferedReader(new InputStreamReader(body(http), StandardCharsets.UTF_8));
         try {
-            HttpURLConnection http = NodeAddress.connected(request("POST", API + path, 0));
-            http.getOutputStream().close();
-            BufferedReader lines = new BufferedReader(new InputStreamReader(body(http), StandardCharsets.UTF_8));
-            try {
-                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                    if (line.startsWith("data:")
-                            && !reader.test(CliJson.read(
-                                    line.substring("data:".length()).getBytes(StandardCharsets.UTF_8)))) {
-                        return true;
-                    }
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                if (line.startsWith("data:")
+                        && !reader.test(
+                                CliJson.read(line.substring("data:".length()).getBytes(StandardCharsets.UTF_8)))) {
+                    return true;
                 }
-                return false;
-            } catch (IOException disconnected) {
-                return false;
-            } finally {
-                http.disconnect();
             }
-        } catch (IOException failed) {
-            throw address.unreachable(failed);
+            return false;
+        } catch (IOException disconnected) {
+            return false;
+        } finally {
+            http.disconnect();
         }
     }
 
@@ -275,13 +266,16 @@ public final class NodeClient {
     }
 
     private Response send(String method, String path, Optional<Map<String, ?>> body) {
-        return send(method, path, body, _ -> {});
+        return watched(!method.equals("GET"), () -> exchange(method, path, body, _ -> {}));
     }
 
-    /** Sends a request. The callback {@code prefix} gets the first bytes of the response as soon as they arrive. */
-    private Response send(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
-        return frozenNodes.await(
-                () -> exchange(method, path, body, prefix), this::probeTimesOut, () -> frozen(!method.equals("GET")));
+    /** Runs a request, and fails if the node is unreachable or frozen. */
+    private <T> T watched(boolean isChange, Callable<T> request) {
+        try {
+            return frozenNodes.await(request, this::probeTimesOut, () -> frozen(isChange));
+        } catch (IOException failed) {
+            throw address.unreachable(failed);
+        }
     }
 
     private boolean probeTimesOut(Duration timeout) {
@@ -300,32 +294,28 @@ public final class NodeClient {
     }
 
     private CommandFailure frozen(boolean isChange) {
-        return new CommandFailure(
-                ExitCode.UNREACHABLE,
-                "the node at " + address.url()
-                        + " accepted the connection but does not respond: its process is stopped or hangs; see its log, or restart it"
-                        + (isChange ? ". The request may still take effect when the node resumes" : ""));
+        return CommandFailure.unreachable("the node at " + address.url()
+                + " accepted the connection but does not respond: its process is stopped or hangs; see its log, or restart it"
+                + (isChange ? ". The request may still take effect when the node resumes" : ""));
     }
 
-    private Response exchange(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
-        try {
-            byte[] content = body.map(CliJson::write).orElse("").getBytes(StandardCharsets.UTF_8);
-            HttpURLConnection http = NodeAddress.connected(request(method, path, content.length));
-            if (http.getDoOutput()) {
-                try (OutputStream out = http.getOutputStream()) {
-                    out.write(content);
-                }
+    /** Sends a request. The callback {@code prefix} gets the first bytes of the response as soon as they arrive. */
+    private Response exchange(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix)
+            throws IOException {
+        byte[] content = body.map(CliJson::write).orElse("").getBytes(StandardCharsets.UTF_8);
+        HttpURLConnection http = NodeAddress.connected(request(method, path, content.length));
+        if (http.getDoOutput()) {
+            try (OutputStream out = http.getOutputStream()) {
+                out.write(content);
             }
-            int status = http.getResponseCode();
-            try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
-                InputStream whole = new BufferedInputStream(in == null ? InputStream.nullInputStream() : in);
-                whole.mark(PREFIX_BYTES);
-                prefix.accept(whole.readNBytes(PREFIX_BYTES));
-                whole.reset();
-                return new Response(status, whole.readAllBytes());
-            }
-        } catch (IOException failed) {
-            throw address.unreachable(failed);
+        }
+        int status = http.getResponseCode();
+        try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
+            InputStream whole = new BufferedInputStream(in == null ? InputStream.nullInputStream() : in);
+            whole.mark(PREFIX_BYTES);
+            prefix.accept(whole.readNBytes(PREFIX_BYTES));
+            whole.reset();
+            return new Response(status, whole.readAllBytes());
         }
     }
 
@@ -342,11 +332,8 @@ public final class NodeClient {
         address.key().ifPresent(key -> http.setRequestProperty("X-API-Key", key));
         if (!method.equals("GET")) {
             http.setDoOutput(true);
-            http.setRequestProperty(
-                    "X-Weir-User",
-                    Optional.ofNullable(System.getenv("SUDO_USER"))
-                            .orElse(System.getProperty("user.name"))
-                            .replaceAll("[^!-~]", "?"));
+            String user = System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
+            http.setRequestProperty("X-Weir-User", user.replaceAll("[^!-~]", "?"));
             // Without a fixed content length, Java resends the request if the connection breaks, and the node could
             // execute it twice.
             http.setFixedLengthStreamingMode(length);
@@ -370,14 +357,13 @@ public final class NodeClient {
         throw notWeir("HTTP " + response.status() + " without JSON");
     }
 
-    private CommandFailure notWeir(String why) {
-        return new CommandFailure(
-                ExitCode.UNREACHABLE,
-                "the server at " + address.url() + " is not a Weir node (" + why + "): name the node with --url or -c");
+    private CommandFailure notWeir(String reason) {
+        return CommandFailure.unreachable("the server at " + address.url() + " is not a Weir node (" + reason
+                + "): name the node with --url or -c");
     }
 
     private CommandFailure refusal(Response response) {
-        return Refusals.of(address, response.status(), error(response));
+        return address.refusal(response.status(), error(response));
     }
 
     /** Builds a path from segments, which may contain any character. */
@@ -386,14 +372,5 @@ public final class NodeClient {
                 .map(segment ->
                         URLEncoder.encode(segment, StandardCharsets.UTF_8).replace("+", "%20"))
                 .collect(Collectors.joining("/"));
-    }
-
-    /** Appends a query string to a path. Parameters without a value are left out. */
-    public static String path(String path, Map<String, Optional<String>> query) {
-        String text = query.entrySet().stream()
-                .flatMap(field -> field.getValue().stream()
-                        .map(value -> field.getKey() + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8)))
-                .collect(Collectors.joining("&"));
-        return text.isEmpty() ? path : path + "?" + text;
     }
 }

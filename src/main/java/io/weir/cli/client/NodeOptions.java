@@ -8,10 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options that select a node. A missing option is taken from the environment, then from the configuration file,
- * then from the default.
- */
+/** The options that select a node. Their defaults come from the environment, and then from the configuration file. */
 public final class NodeOptions {
 
     @Option(

@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The options of a command that can either call a node's admin API or read the pinned BPF maps directly. The admin API
- * is tried first, unless {@code --pin-path} is given.
- */
+/** The options of a command that calls a node's admin API, or else reads the pinned BPF maps directly. */
 public final class NodeOrPins {
 
     @Mixin
@@ -32,10 +29,7 @@ public final class NodeOrPins {
     /** Whether -c names a configuration file to validate, rather than the file of the running node. */
     private boolean checksFile;
 
-    /**
-     * Selects the configuration file to validate, which the user gave as a positional argument. Throws if the option -c
-     * names a different file.
-     */
+    /** Selects the configuration file to validate. Throws if the option -c names a different file. */
     public void config(FileArgument argument) {
         node.config(argument);
         checksFile = true;
@@ -95,8 +89,7 @@ public final class NodeOrPins {
             return read;
         } catch (CommandFailure pinsFailure) {
             throw pinsFailure.exitCode() == ExitCode.UNREACHABLE
-                    ? new CommandFailure(
-                            ExitCode.UNREACHABLE, failed.getMessage() + "; and " + pinsFailure.getMessage())
+                    ? CommandFailure.unreachable(failed.getMessage() + "; and " + pinsFailure.getMessage())
                     : pinsFailure;
         }
     }

@@ -1,7 +1,6 @@
 package io.weir.cli.client;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.model.KeyFile;
 import io.weir.model.PemFile;
 import java.io.IOException;
@@ -66,16 +65,12 @@ final class TrustedCertificates {
     }
 
     private static CommandFailure unusable(Path file, Exception refused) {
-        return new CommandFailure(
-                ExitCode.USAGE,
+        return CommandFailure.usage(
                 "the certificates in " + file + " cannot be used: " + KeyFile.reason(refused) + "; name a PEM file",
                 refused);
     }
 
-    /**
-     * Accepts only one certificate, which is compared byte by byte. The TLS handshake proves that the server has the
-     * matching private key.
-     */
+    /** Accepts exactly one certificate. The TLS handshake proves that the server has its private key. */
     private static final class Pinned extends X509ExtendedTrustManager {
 
         private final X509Certificate wanted;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import static io.weir.cli.CommandFailure.refuseIf;
 import static io.weir.linux.net.NetworkLink.MAX_MTU;
 
 import io.weir.cli.CommandFailure;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -42,12 +42,9 @@ final class BackendCommand extends PrintingCommand {
             description = RunOptions.CONFIG_HELP)
     private @Nullable Path given;
 
-    @Option(
-            names = "--from",
-            paramLabel = "NETWORK",
-            description =
-                    "An address or network that may send to the tunnel; repeatable (default: this host's networks towards"
-                            + " the targets, the source addresses and the seeds)")
+    @Option(names = "--from", paramLabel = "NETWORK", description = """
+            An address or network that may send to the tunnel; repeatable (default: this host's networks towards the \
+            targets, the source addresses and the seeds)""")
     private List<String> senders = new ArrayList<>();
 
     @Option(
@@ -70,13 +67,9 @@ final class BackendCommand extends PrintingCommand {
                         CommandFailure.usage(config + " has no proxy '" + name + "'; weir check lists its proxies"));
         BackendDraft draft = BackendDraft.of(proxy, path(TunnelPath.fromThisHost(proxy, desired.settings())))
                 .orElseThrow(() -> CommandFailure.usage(BackendDraft.notDsrMessage(name)));
-        draft.missingSendersError().ifPresent(message -> {
-            throw CommandFailure.usage(message);
-        });
-
-        show(
-                new ScriptView(draft.unitName(), draft.unit(), draft.commands()),
-                () -> out().print("""
+        CommandFailure.refuseIfAny(draft.missingSendersError().stream().toList());
+        String vips = draft.vips().stream().map(Object::toString).collect(Collectors.joining(", "));
+        String script = """
                 # As root on each server of %s. The application must listen on %s, or on all addresses.
                 set -e
                 %s
@@ -85,22 +78,14 @@ final class BackendCommand extends PrintingCommand {
                 cat >/etc/systemd/system/%s <<'UNIT'
                 %sUNIT
                 systemctl enable %4$s
-                """.formatted(
-                        name,
-                        String.join(
-                                ", ",
-                                draft.vips().stream().map(Object::toString).toList()),
-                        String.join("\n", draft.commands()),
-                        draft.unitName(),
-                        draft.unit())));
+                """.formatted(name, vips, String.join("\n", draft.commands()), draft.unitName(), draft.unit());
+        show(new ScriptView(draft.unitName(), draft.unit(), draft.commands()), () -> out().print(script));
         out().flush();
         return ExitCode.DONE;
     }
 
     private TunnelPath path(TunnelPath found) {
-        refuseIf(
-                mtu != null && (mtu < MIN_MTU || mtu > MAX_MTU),
-                "--mtu must be from " + MIN_MTU + " to " + MAX_MTU + ", not " + mtu);
+        CommandFailure.requireRange("--mtu", mtu, MIN_MTU, MAX_MTU);
         List<Cidr> named = CommandFailure.parsing(
                 "--from", () -> senders.stream().map(Cidr::parse).toList());
         return new TunnelPath(named.isEmpty() ? found.senders() : named, mtu == null ? found.mtu() : mtu);

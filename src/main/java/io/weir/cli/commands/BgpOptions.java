@@ -25,12 +25,9 @@ final class BgpOptions {
 
     private static final long LAST_AS = 0xffff_fffeL;
 
-    @Option(
-            names = "--bgp",
-            paramLabel = "ROUTER",
-            description =
-                    "Announce the VIPs to this router, which spreads traffic over all nodes; repeatable, one for each address"
-                            + " family")
+    @Option(names = "--bgp", paramLabel = "ROUTER", description = """
+            Announce the VIPs to this router, which spreads traffic over all nodes; repeatable, one for each address \
+            family""")
     private List<String> routers = new ArrayList<>();
 
     @Option(
@@ -45,10 +42,7 @@ final class BgpOptions {
             description = "The routers' autonomous system (default: any other than the nodes')")
     private @Nullable Long routerAs;
 
-    /**
-     * @param morePeers the values of --peer after the first one
-     * @param sources the values of --source-address
-     */
+    /** Takes the values of --peer after the first one, and the values of --source-address. */
     Optional<SetupRequest.Peering> peering(List<String> morePeers, List<String> sources) {
         List<Cidr> networks = CommandFailure.parsing("--source-address", () -> networks(sources));
         refuseIf(
@@ -100,9 +94,7 @@ final class BgpOptions {
     }
 
     private static Optional<Long> number(String option, @Nullable Long number) {
-        refuseIf(
-                number != null && (number < 1 || number > LAST_AS),
-                option + " must be from 1 to " + LAST_AS + ", not " + number);
+        CommandFailure.requireRange(option, number, 1, LAST_AS);
         return Optional.ofNullable(number);
     }
 }

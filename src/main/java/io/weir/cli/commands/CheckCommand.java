@@ -6,9 +6,9 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.client.FileArgument;
 import io.weir.cli.client.NodeOrPins;
 import io.weir.cli.render.ConfigurationSummary;
-import io.weir.model.Change;
 import io.weir.model.Desired;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,44 +53,37 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // For a configuration without proxies, this output must contain "no proxy" (see ConfigurationSummary).
-            // The install script packaging/lifecycle.sh searches for that text. If it finds the text while a data path
-            // is attached, it does not start Weir. Starting would remove the proxies that are serving traffic.
+            // packaging/lifecycle.sh searches this output for "no proxy" (see ConfigurationSummary). If a data path is
+            // attached, the script then does not start Weir, which would remove the proxies that are serving traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "
                     + (isJoined
                             ? "this node's own settings; its proxies come from the revisions"
                             : ConfigurationSummary.describe(desired)));
-            configuration.refusals().forEach(line -> out().println("'weir run' would refuse it: " + line));
-            configuration.warnings().forEach(line -> out().println("warning: " + line));
-            services()
-                    .refusedByReload(config, diff)
-                    .forEach(line -> out().println("warning: 'weir reload' would refuse it: " + line));
-            services().missingOnHost(desired).stream()
-                    .filter(line -> !startErrors.contains(line))
-                    .forEach(line -> out().println("warning: on this host: " + line));
-            ConfigurationSummary.warnings(desired).forEach(line -> out().println("warning: " + line));
-            configuration.notes().forEach(line -> out().println("note: " + line));
+            print("'weir run' would refuse it: ", configuration.refusals());
+            print("warning: ", configuration.warnings());
+            print("warning: 'weir reload' would refuse it: ", services().refusedByReload(config, diff));
+            List<String> missing = new ArrayList<>(services().missingOnHost(desired));
+            missing.removeAll(startErrors);
+            print("warning: on this host: ", missing);
+            print("warning: ", ConfigurationSummary.warnings(desired));
+            print("note: ", configuration.notes());
         }
         if (diff) {
-            showChanges(changes(desired));
+            showChanges(source.read(
+                    services(),
+                    node -> ReloadCommand.difference(node, desired),
+                    pinPath -> services().pinned(pinPath).difference(desired),
+                    this::note));
         }
-        if (!startErrors.isEmpty()) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    startErrors.stream()
-                            .map(line -> "the service would not start: " + line)
-                            .toList());
-        }
+        CommandFailure.refuseIfAny(startErrors.stream()
+                .map("the service would not start: "::concat)
+                .toList());
         return ExitCode.DONE;
     }
 
-    private List<Change> changes(Desired desired) {
-        return source.read(
-                services(),
-                node -> ReloadCommand.difference(node, desired),
-                pinPath -> services().pinned(pinPath).difference(desired),
-                this::note);
+    private void print(String prefix, List<String> lines) {
+        lines.forEach(line -> out().println(prefix + line));
     }
 }

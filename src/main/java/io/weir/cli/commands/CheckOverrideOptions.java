@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -77,11 +78,8 @@ final class CheckOverrideOptions {
                     .ifPresent(value -> given.put(option.longestName().substring(2), value));
         }
         if (expectedCodes != null) { // the API expects a single status code as a number, and a range as a string
-            given.put(
-                    "expected-codes",
-                    expectedCodes.stream()
-                            .<Object>map(code -> code.matches("[0-9]{1,9}") ? Integer.valueOf(code) : code)
-                            .toList());
+            Function<String, Object> toJson = code -> code.matches("[0-9]{1,9}") ? Integer.valueOf(code) : code;
+            given.put("expected-codes", expectedCodes.stream().map(toJson).toList());
         }
         return given;
     }

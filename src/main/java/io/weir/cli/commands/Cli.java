@@ -1,7 +1,5 @@
 package io.weir.cli.commands;
 
-import static java.util.Map.entry;
-
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
@@ -16,7 +14,6 @@ import io.weir.cli.render.Table;
 import java.io.PrintWriter;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +24,6 @@ import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -35,62 +31,43 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** Parses a command line, runs its command, and turns every failure into a one-line message and an exit code. */
 public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
 
-    /** A section of {@code weir --help}, with its commands by name. */
-    private record Group(String heading, List<Map.Entry<String, Supplier<Object>>> commands) {}
+    /** @param section the heading under which {@code weir --help} lists the command */
+    private record Listed(String section, String name, Supplier<Object> command) {}
 
-    private static final List<Group> GROUPS = List.of(
-            new Group(
-                    "Set up",
-                    List.of(
-                            entry("setup", SetupCommand::new),
-                            entry("import", ImportCommand::new),
-                            entry("backend", BackendCommand::new),
-                            entry("demo", DemoCommand::new))),
-            new Group(
-                    "Run",
-                    List.of(
-                            entry("check", CheckCommand::new),
-                            entry("run", RunCommand::new),
-                            entry("reload", ReloadCommand::new),
-                            entry("detach", DetachCommand::new))),
-            new Group(
-                    "Monitor",
-                    List.of(
-                            entry("status", StatusCommand::new),
-                            entry("ready", ReadyCommand::new),
-                            entry("top", TopCommand::new),
-                            entry("connections", ConnectionsCommand::new))),
-            new Group(
-                    "Troubleshoot",
-                    List.of(
-                            entry("doctor", DoctorCommand::new),
-                            entry("explain", ExplainCommand::new),
-                            entry("trace", TraceCommand::new))),
-            new Group(
-                    "Manage targets",
-                    List.of(
-                            entry("health", HealthCommand::new),
-                            entry("drain", DrainCommand::new),
-                            entry("undrain", UndrainCommand::new),
-                            entry("rebalance", RebalanceCommand::new),
-                            entry("persistence", PersistenceCommand::new))),
-            new Group(
-                    "Change the configuration of all nodes",
-                    List.of(
-                            entry("edit", EditCommand::new),
-                            entry("apply", ApplyCommand::new),
-                            entry("target", TargetCommand::new),
-                            entry("confirm", ConfirmCommand::new),
-                            entry("history", HistoryCommand::new),
-                            entry("rollback", RollbackCommand::new))),
-            new Group(
-                    "Manage the cluster",
-                    List.of(entry("cluster", ClusterCommand::new), entry("standby", StandbyCommand::new))));
+    private static final List<Listed> COMMANDS = List.of(
+            new Listed("Set up", "setup", SetupCommand::new),
+            new Listed("Set up", "import", ImportCommand::new),
+            new Listed("Set up", "backend", BackendCommand::new),
+            new Listed("Set up", "demo", DemoCommand::new),
+            new Listed("Run", "check", CheckCommand::new),
+            new Listed("Run", "run", RunCommand::new),
+            new Listed("Run", "reload", ReloadCommand::new),
+            new Listed("Run", "detach", DetachCommand::new),
+            new Listed("Monitor", "status", StatusCommand::new),
+            new Listed("Monitor", "ready", ReadyCommand::new),
+            new Listed("Monitor", "top", TopCommand::new),
+            new Listed("Monitor", "connections", ConnectionsCommand::new),
+            new Listed("Troubleshoot", "doctor", DoctorCommand::new),
+            new Listed("Troubleshoot", "explain", ExplainCommand::new),
+            new Listed("Troubleshoot", "trace", TraceCommand::new),
+            new Listed("Manage targets", "health", HealthCommand::new),
+            new Listed("Manage targets", "drain", DrainCommand::new),
+            new Listed("Manage targets", "undrain", UndrainCommand::new),
+            new Listed("Manage targets", "rebalance", RebalanceCommand::new),
+            new Listed("Manage targets", "persistence", PersistenceCommand::new),
+            new Listed("Change the configuration of all nodes", "edit", EditCommand::new),
+            new Listed("Change the configuration of all nodes", "apply", ApplyCommand::new),
+            new Listed("Change the configuration of all nodes", "target", TargetCommand::new),
+            new Listed("Change the configuration of all nodes", "confirm", ConfirmCommand::new),
+            new Listed("Change the configuration of all nodes", "history", HistoryCommand::new),
+            new Listed("Change the configuration of all nodes", "rollback", RollbackCommand::new),
+            new Listed("Manage the cluster", "cluster", ClusterCommand::new),
+            new Listed("Manage the cluster", "standby", StandbyCommand::new));
 
     /** Runs a command line, and returns one of the {@link ExitCode} values. */
     public int run(String... arguments) {
-        boolean verbose = Arrays.asList(arguments).contains("-v")
-                || Arrays.asList(arguments).contains("--verbose");
+        List<String> words = List.of(arguments);
+        boolean verbose = words.contains("-v") || words.contains("--verbose");
         if (verbose) {
             LogSetup.beVerbose();
         }
@@ -117,8 +94,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
 
     private static Map<String, Supplier<Object>> commands() {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-        GROUPS.forEach(
-                group -> group.commands().forEach(command -> commands.put(command.getKey(), command.getValue())));
+        COMMANDS.forEach(listed -> commands.put(listed.name(), listed.command()));
         commands.put("demo-server", DemoServer::new);
         commands.put("demo-client", DemoClient.Arguments::new);
         return commands;
@@ -126,14 +102,14 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
 
     private static String commandList(Help help) {
         StringBuilder list = new StringBuilder();
-        Map<String, Help> commands = help.subcommands();
-        for (Group group : GROUPS) {
-            list.append('\n').append(group.heading()).append(":\n");
-            for (Map.Entry<String, Supplier<Object>> command : group.commands()) {
-                CommandSpec spec =
-                        Objects.requireNonNull(commands.get(command.getKey())).commandSpec();
-                list.append("  %-13s%s\n".formatted(spec.name(), ManualPages.summary(spec)));
+        String section = "";
+        for (Listed listed : COMMANDS) {
+            if (!listed.section().equals(section)) {
+                section = listed.section();
+                list.append('\n').append(section).append(":\n");
             }
+            Help command = Objects.requireNonNull(help.subcommands().get(listed.name()));
+            list.append("  %-13s%s\n".formatted(listed.name(), ManualPages.summary(command.commandSpec())));
         }
         return list.toString();
     }
@@ -154,7 +130,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
             printProblem(UsageProblem.of(exception, errors(commandLine(false, commands), arguments)));
             return ExitCode.USAGE;
         });
-        line.setExecutionExceptionHandler((exception, ignored, ignoredToo) -> reportFailure(exception, verbose));
+        line.setExecutionExceptionHandler((exception, _, _) -> reportFailure(exception, verbose));
         return line;
     }
 
@@ -184,10 +160,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
     /** Collects all errors of a command line, because picocli throws only the first one. */
     private static Stream<Exception> errors(CommandLine lenientParser, String... arguments) {
         collectErrors(lenientParser);
-        return Stream.iterate(
-                        lenientParser.parseArgs(arguments),
-                        Objects::nonNull,
-                        result -> result.hasSubcommand() ? result.subcommand() : null)
+        return Stream.iterate(lenientParser.parseArgs(arguments), Objects::nonNull, ParseResult::subcommand)
                 .flatMap(result -> result.errors().stream());
     }
 

@@ -13,29 +13,21 @@ final class CloudOptions {
 
     private static final String SHIPPED_HOOKS = "/usr/lib/weir/clouds/";
 
-    @Option(
-            names = "--vm-timers",
-            description =
-                    "Send VRRP advertisements every second instead of every 50 ms, so that a short pause of a virtual"
-                            + " machine causes no failover. A failover then takes 3 s")
+    @Option(names = "--vm-timers", description = """
+            Send VRRP advertisements every second instead of every 50 ms, so that a short pause of a virtual machine \
+            causes no failover. A failover then takes 3 s""")
     private boolean vmTimers;
 
-    @Option(
-            names = "--address-hook",
-            paramLabel = "PROGRAM",
-            description =
-                    "Move the addresses through a cloud's API: aws, hetzner, or the absolute path of your own program."
-                            + " For a pair, this implies --unicast and --vm-timers")
+    @Option(names = "--address-hook", paramLabel = "PROGRAM", description = """
+            Move the addresses through a cloud's API: aws, hetzner, or the absolute path of your own program. For a \
+            pair, this implies --unicast and --vm-timers""")
     private @Nullable String hook;
 
     Cloud cloud() {
         return new Cloud(Optional.ofNullable(hook).map(CloudOptions::path), vmTimers);
     }
 
-    /**
-     * Returns the path of the --address-hook program. The path is inserted into the configuration file and into the
-     * setup command for the peer. It is not escaped there, so special characters are rejected.
-     */
+    /** Rejects special characters, as the path goes unescaped into the configuration and the peer's setup command. */
     private static String path(String program) {
         refuseIf(
                 !program.matches("aws|hetzner|/[A-Za-z0-9._/-]+"),

@@ -75,9 +75,7 @@ final class ClusterCommand extends NodeCommand {
     private int status(NodeClient node) {
         show(node.get("cluster/status"), ClusterView.class, cluster -> {
             print(cluster);
-            node.find("cluster/diff")
-                    .ifPresent(diff -> summary(ViewReader.read(diff, DifferencesView.class))
-                            .forEach(out()::println));
+            node.find("cluster/diff").ifPresent(this::printSummary);
         });
         return ExitCode.DONE;
     }
@@ -131,13 +129,14 @@ final class ClusterCommand extends NodeCommand {
         Table table = new Table("NODE", "STATE", "SINCE", "ADDRESS", "SHADOWS", "IN SYNC");
         nodes.forEachEntry((id, json) -> {
             ClusterNodeView member = ViewReader.read(json, ClusterNodeView.class);
+            String inSync = member.inSync() ? "yes" : "no";
             table.row(
                     member.name().isEmpty() ? id : member.name(),
                     TextFormat.word(member.state()),
                     TextFormat.duration(member.sinceMs()),
                     member.address(),
                     member.self() ? "-" : member.shadows(),
-                    member.self() ? "this node" : member.inSync() ? "yes" : "no");
+                    member.self() ? "this node" : inSync);
         });
         show(nodes, () -> table.print(out()));
         return ExitCode.DONE;
@@ -150,11 +149,12 @@ final class ClusterCommand extends NodeCommand {
         return differences(view).isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    /** Returns one line for each peer or file whose configuration differs from the one that this node runs. */
-    private static List<String> summary(DifferencesView view) {
-        return differences(view).keySet().stream()
-                .map(other -> other + " differs from what this node serves: 'weir cluster diff' shows where")
-                .toList();
+    /** Prints one line for each peer or file whose configuration differs from the one that this node runs. */
+    private void printSummary(JsonNode diff) {
+        DifferencesView view = ViewReader.read(diff, DifferencesView.class);
+        for (String other : differences(view).keySet()) {
+            out().println(other + " differs from what this node serves: 'weir cluster diff' shows where");
+        }
     }
 
     /** Shows how a node's configuration differs from those of its peers and from its own file. */

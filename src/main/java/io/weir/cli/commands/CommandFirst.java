@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.ParameterException;
@@ -20,12 +19,7 @@ final class CommandFirst {
 
     private CommandFirst() {}
 
-    /**
-     * Moves the command's name to the front of the arguments.
-     *
-     * @param commands the names of all commands
-     * @param weir creates the parser for the options of {@code weir} itself
-     */
+    /** Moves the command's name to the front. {@code weir} creates the parser for the top-level options. */
     static String[] arrange(String[] arguments, Set<String> commands, Supplier<CommandLine> weir) {
         List<String> words = List.of(arguments);
         for (int i = 0; i < words.size(); i++) {
@@ -55,21 +49,19 @@ final class CommandFirst {
         try {
             weir.get().parseArgs(before.toArray(String[]::new));
             return false;
-        } catch (MissingParameterException missing) {
-            return true;
-        } catch (ParameterException unknownOption) {
-            return false;
+        } catch (ParameterException refused) {
+            return refused instanceof MissingParameterException;
         }
     }
 
     private static String[] of(String command, List<String> before, List<String> after) {
         List<String> rest = new ArrayList<>(before);
         rest.addAll(after);
-        Stream<String> arranged = switch (command) {
-            case HELP -> Stream.concat(rest.stream(), Stream.of("--help"));
-            case VERSION -> Stream.concat(Stream.of("--version"), rest.stream());
-            default -> Stream.concat(Stream.of(command), rest.stream());
-        };
-        return arranged.toArray(String[]::new);
+        switch (command) {
+            case HELP -> rest.addLast("--help");
+            case VERSION -> rest.addFirst("--version");
+            default -> rest.addFirst(command);
+        }
+        return rest.toArray(String[]::new);
     }
 }

@@ -1,7 +1,7 @@
 package io.weir.cli.commands;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
+import io.weir.cli.client.QueryString;
 import io.weir.cli.render.TextFormat;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
@@ -9,13 +9,9 @@ import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import io.weir.model.TargetName;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Optional;
-import java.util.function.BiPredicate;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -43,33 +39,36 @@ final class ConnectionOptions {
     @Option(names = "--state", paramLabel = "STATE", description = "Only this state: established or closing")
     private @Nullable String state;
 
-    Map<String, Optional<String>> query() {
-        Map<String, Optional<String>> query = new LinkedHashMap<>();
-        query.put("proxy", Optional.ofNullable(proxy));
-        query.put("target", target().map(Endpoint::toString));
-        query.put("client", client().map(Cidr::toString));
-        query.put("protocol", protocol().map(TextFormat::word));
-        query.put("state", state().map(TextFormat::word));
-        return query;
+    QueryString query() {
+        Filter filter = parse();
+        return QueryString.of("proxy", proxy)
+                .with("target", filter.target)
+                .with("client", filter.client)
+                .with("protocol", protocol)
+                .with("state", state);
     }
 
     /** Builds a filter for reading the flow table directly. Rejects --proxy, because the table has no proxy names. */
     Predicate<Flow> pinnedFlowFilter() {
         if (proxy != null) {
-            throw new CommandFailure(
-                    ExitCode.UNREACHABLE,
+            throw CommandFailure.unreachable(
                     "--proxy needs a running node: start the node, or filter by --target instead");
         }
-        Predicate<Flow> all = matching(target(), (wanted, flow) -> isAt(flow.target(), wanted));
-        return all.and(matching(
-                        client(),
-                        (wanted, flow) -> wanted.contains(flow.client().address())))
-                .and(matching(protocol(), (wanted, flow) -> wanted == flow.protocol()))
-                .and(matching(state(), (wanted, flow) -> wanted == flow.state()));
+        return parse()::matches;
     }
 
-    private static <T> Predicate<Flow> matching(Optional<T> option, BiPredicate<T, Flow> matches) {
-        return flow -> option.isEmpty() || matches.test(option.get(), flow);
+    /** The parsed options. An option that was not given is null. */
+    private record Filter(
+            @Nullable Endpoint target,
+            @Nullable Cidr client,
+            @Nullable Protocol protocol,
+            Flow.@Nullable State state) {
+        boolean matches(Flow flow) {
+            return (target == null || isAt(flow.target(), target))
+                    && (client == null || client.contains(flow.client().address()))
+                    && (protocol == null || protocol == flow.protocol())
+                    && (state == null || state == flow.state());
+        }
     }
 
     /** Compares address and port. The IPv6 zone is ignored, because the flow table does not store it. */
@@ -77,32 +76,23 @@ final class ConnectionOptions {
         return peer.address().equals(endpoint.address()) && (!endpoint.hasPort() || peer.port() == endpoint.port());
     }
 
-    private Optional<Endpoint> target() {
-        return parsed("--target", target, TargetName::address);
+    private Filter parse() {
+        return new Filter(
+                parsed("--target", target, TargetName::address),
+                parsed("--client", client, Cidr::parse),
+                parsed("--protocol", protocol, text -> constant(Protocol.values(), text)),
+                parsed("--state", state, text -> constant(Flow.State.values(), text)));
     }
 
-    private Optional<Cidr> client() {
-        return parsed("--client", client, Cidr::parse);
-    }
-
-    private Optional<Protocol> protocol() {
-        return parsed("--protocol", protocol, text -> constant(Protocol.values(), text));
-    }
-
-    private Optional<Flow.State> state() {
-        return parsed("--state", state, text -> constant(Flow.State.values(), text));
-    }
-
-    private static <T> Optional<T> parsed(String option, @Nullable String text, Function<String, T> parser) {
-        return CommandFailure.parsing(option, () -> Optional.ofNullable(text).map(parser));
+    private static <T> @Nullable T parsed(String option, @Nullable String text, Function<String, T> parser) {
+        return text == null ? null : CommandFailure.parsing(option, () -> parser.apply(text));
     }
 
     private static <E extends Enum<E>> E constant(E[] all, String text) {
-        return Arrays.stream(all)
-                .filter(one -> TextFormat.word(one).equals(text))
-                .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("write "
-                        + Arrays.stream(all).map(TextFormat::word).collect(Collectors.joining(" or "))
-                        + ", not '" + text + "'"));
+        List<String> words = Arrays.stream(all).map(TextFormat::word).toList();
+        if (!words.contains(text)) {
+            throw new IllegalArgumentException("write " + String.join(" or ", words) + ", not '" + text + "'");
+        }
+        return all[words.indexOf(text)];
     }
 }

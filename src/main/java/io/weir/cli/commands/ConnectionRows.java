@@ -9,6 +9,7 @@ import io.weir.cli.ConnectionParser;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
+import io.weir.cli.client.QueryString;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.cli.render.Table;
 import io.weir.cli.render.TextFormat;
@@ -21,10 +22,8 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -39,24 +38,13 @@ final class ConnectionRows {
     private static final int PAGE_SIZE = ConnectionRoutes.LARGEST_PAGE;
 
     /** A path of the admin API that lists connections, and the size of its largest page. */
-    private enum Listing {
-        FULL("connections", PAGE_SIZE),
-        COMPACT("connections/compact", ConnectionRoutes.LARGEST_COMPACT_PAGE);
+    private record Listing(String path, int pageSize) {
+        static final Listing FULL = new Listing("connections", PAGE_SIZE);
+        static final Listing COMPACT = new Listing("connections/compact", ConnectionRoutes.LARGEST_COMPACT_PAGE);
 
-        private final String path;
-        private final int pageSize;
-
-        Listing(String path, int pageSize) {
-            this.path = path;
-            this.pageSize = pageSize;
-        }
-
-        NodeClient.Pending request(
-                NodeClient node, Map<String, Optional<String>> query, Optional<String> after, long left) {
-            Map<String, Optional<String>> page = new LinkedHashMap<>(query);
-            page.put("limit", Optional.of(Long.toString(Math.min(pageSize, left))));
-            page.put("after", after);
-            return node.getAsync(NodeClient.path(path, page));
+        NodeClient.Pending request(NodeClient node, QueryString query, long left) {
+            QueryString page = query.with("limit", Math.min(pageSize, left));
+            return node.getAsync(path + page.text());
         }
     }
 
@@ -65,31 +53,23 @@ final class ConnectionRows {
 
     private ConnectionRows() {}
 
-    /**
-     * Prints the connections of a node. The next page is requested while the current one is parsed and printed.
-     *
-     * @param query the filter, as query parameters
-     */
-    static void print(NodeClient node, Map<String, Optional<String>> query, int limit, ConnectionPrinter printer) {
-        Listing listing = limit > PAGE_SIZE && !printer.isJson() ? Listing.COMPACT : Listing.FULL;
-        NodeClient.Pending first = listing.request(node, query, Optional.empty(), limit);
-        if (listing == Listing.COMPACT && first.isNotFound()) {
+    /** Prints the connections of a node. The next page is requested while the current one is parsed and printed. */
+    static void print(NodeClient node, QueryString filter, int limit, ConnectionPrinter printer) {
+        boolean isCompact = limit > PAGE_SIZE && !printer.isJson();
+        Listing listing = isCompact ? Listing.COMPACT : Listing.FULL;
+        NodeClient.Pending page = listing.request(node, filter, limit);
+        if (isCompact && page.isNotFound()) {
             // An older node lacks this path. If the 404 means an unknown proxy, the next request reports that.
             listing = Listing.FULL;
-            first = listing.request(node, query, Optional.empty(), limit);
+            page = listing.request(node, filter, limit);
         }
-        Optional<NodeClient.Pending> nextPage = Optional.of(first);
-        boolean wanted = true;
-        while (wanted && nextPage.isPresent()) {
-            NodeClient.Pending page = nextPage.get();
-            // Compute how many rows are still wanted after this page. The page is not parsed yet, so assume that it is
-            // full. That is true whenever there is a next page.
+        while (page != null) {
+            // The page is not parsed yet, but it is full whenever there is a next page.
             long left = limit - printer.printed() - listing.pageSize;
-            Optional<String> next = page.peek("next");
-            nextPage = next.isPresent() && left > 0
-                    ? Optional.of(listing.request(node, query, next, left))
-                    : Optional.empty();
-            wanted = print(page, printer);
+            String after = page.peek("next").orElse(null);
+            NodeClient.Pending next =
+                    after != null && left > 0 ? listing.request(node, filter.with("after", after), left) : null;
+            page = print(page, printer) ? next : null;
         }
     }
 
@@ -109,11 +89,7 @@ final class ConnectionRows {
         return isOpen;
     }
 
-    /**
-     * Prints the connections of a pinned flow table.
-     *
-     * @param table passes each flow to a visitor, until the visitor returns false
-     */
+    /** Prints the connections of a pinned flow table, which passes each flow to a visitor until that returns false. */
     static void print(
             Consumer<BiPredicate<Flow, Optional<TranslatedSource>>> table,
             Predicate<Flow> wanted,

@@ -11,11 +11,11 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
+import io.weir.cli.client.QueryString;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.cli.render.NodeStatus;
 import io.weir.model.Plural;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -90,36 +90,30 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     private int delete() {
-        Map<String, Optional<String>> query = filters.query();
-        boolean isFiltered = query.values().stream().anyMatch(Optional::isPresent);
+        QueryString query = filters.query();
+        boolean isFiltered = !query.text().isEmpty();
         refuseIf(isFiltered && all, "--all ends every connection: remove either --all or the filter options");
         refuseIf(
                 !isFiltered && !all,
                 "select connections with a filter such as --target, or end all of them with --all");
-        return source.read(
-                services(),
-                node -> delete(node, query),
-                needsNode("only a running node can end connections"),
-                this::note);
+        return callNode("end connections", node -> delete(node, query));
     }
 
-    private int delete(NodeClient node, Map<String, Optional<String>> query) {
-        long count = ViewReader.read(node.get(NodeClient.path("connections/count", query)), CountView.class)
-                .count();
+    private int delete(NodeClient node, QueryString query) {
+        long count =
+                node.get("connections/count" + query.text(), CountView.class).count();
         if (count > 0 && !yes && !confirmDeletion(node, query, count)) {
             out().println("no connection was ended");
             return ExitCode.FAILED;
         }
-        query.put("all", Optional.of("true").filter(_ -> all));
-        EndedView result = count == 0 && !yes
-                ? new EndedView(0)
-                : ViewReader.read(node.delete(NodeClient.path("connections", query)), EndedView.class);
+        String path = "connections" + (all ? "?all=true" : query.text());
+        EndedView result = count == 0 && !yes ? new EndedView(0) : ViewReader.read(node.delete(path), EndedView.class);
         String ended = "ended " + Plural.of(result.ended(), "connection");
         show(result, () -> out().println(result.ended() > 0 ? ended : "no connection matches the options"));
         return ExitCode.DONE;
     }
 
-    private boolean confirmDeletion(NodeClient node, Map<String, Optional<String>> query, long count) {
+    private boolean confirmDeletion(NodeClient node, QueryString query, long count) {
         ConnectionPrinter preview = new ConnectionPrinter(out(), false);
         ConnectionRows.print(node, query, PREVIEW, preview);
         if (count > preview.printed()) {
@@ -135,22 +129,17 @@ final class ConnectionsCommand extends PrintingCommand {
                 .matches("(?i)y|yes");
     }
 
-    private static <T> Function<Path, T> needsNode(String problem) {
-        return _ -> {
-            throw new CommandFailure(ExitCode.UNREACHABLE, problem);
+    private <T> T callNode(String purpose, Function<NodeClient, T> request) {
+        Function<Path, T> fromPins = _ -> {
+            throw CommandFailure.unreachable("only a running node can " + purpose);
         };
+        return source.read(services(), request, fromPins, this::note);
     }
 
     private int listFailed() {
-        Map<String, Optional<String>> query = filters.query();
-        query.put(
-                "limit",
-                Optional.ofNullable(limit).map(requested -> String.valueOf(Math.min(requested, DEFAULT_LIMIT))));
-        JsonNode answer = source.read(
-                services(),
-                node -> noteIfBackup(node).get(NodeClient.path("connections/failed", query)),
-                needsNode("only a running node can list failed connections"),
-                this::note);
+        QueryString query = filters.query().with("limit", limit == null ? null : Math.min(limit, DEFAULT_LIMIT));
+        JsonNode answer = callNode(
+                "list failed connections", node -> noteIfBackup(node).get("connections/failed" + query.text()));
         show(answer, FailuresView.class, failures -> ConnectionRows.printFailures(failures, out()));
         return ExitCode.DONE;
     }
@@ -161,7 +150,7 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     private int list(int limit) {
-        var query = filters.query();
+        QueryString query = filters.query();
         ConnectionPrinter printer = new ConnectionPrinter(out(), isJson());
         long printed = source.read(
                 services(),
@@ -177,10 +166,7 @@ final class ConnectionsCommand extends PrintingCommand {
         return ExitCode.DONE;
     }
 
-    /**
-     * Prints the connections. If the admin API fails after some rows were printed, the command ends with an error. It
-     * must not fall back to reading the pinned flow table then, because that would print those rows again.
-     */
+    /** A failure after the first rows is final, because a fallback to the pinned flow table would repeat those rows. */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();
@@ -188,11 +174,9 @@ final class ConnectionsCommand extends PrintingCommand {
             if (printer.printed() == 0) {
                 throw broken;
             }
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "the list was interrupted after " + Plural.of(printer.printed(), "connection") + ": "
-                            + broken.getMessage(),
-                    broken);
+            String printed = Plural.of(printer.printed(), "connection");
+            throw CommandFailure.failed(
+                    "the list was interrupted after " + printed + ": " + broken.getMessage(), broken);
         }
         printer.finish();
         return printer.printed();

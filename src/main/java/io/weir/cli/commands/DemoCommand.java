@@ -20,7 +20,7 @@ final class DemoCommand extends Subcommand {
             demo.play();
             return ExitCode.DONE;
         } catch (DemoFailure e) {
-            throw new CommandFailure(ExitCode.FAILED, "demo: " + e.getMessage(), e);
+            throw CommandFailure.failed("demo: " + e.getMessage(), e);
         }
     }
 }

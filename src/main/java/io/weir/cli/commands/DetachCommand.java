@@ -63,9 +63,8 @@ final class DetachCommand extends Subcommand {
     }
 
     /**
-     * Returns the pin path that a configuration file sets, or the default path. If the file has errors, this method
-     * fails instead of returning the default. The error could be a misspelled {@code :pin-path}, and the default path
-     * could then belong to another node on this host.
+     * Returns the pin path that a configuration file sets. A file with errors never yields the default path: the error
+     * could be a misspelled {@code :pin-path}, and the default path could belong to another node.
      */
     private Path pinPath(Path file) {
         List<String> errors = new ArrayList<>();

@@ -5,7 +5,6 @@ import io.weir.cli.client.FileArgument;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Finding.Level;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,25 +36,25 @@ final class DoctorCommand extends PrintingCommand {
     public Integer call() {
         Path path = RunOptions.config(file.or(config), services());
         List<Finding> findings = services().examine(path);
-        show(
-                findings.stream()
-                        .map(finding -> new FindingView(finding.level(), finding.text()))
-                        .toList(),
-                () -> print(findings));
-        return findings.stream().anyMatch(finding -> finding.level() == Level.PROBLEM)
-                ? ExitCode.FAILED
-                : ExitCode.DONE;
+        List<FindingView> json = findings.stream()
+                .map(finding -> new FindingView(finding.level(), finding.text()))
+                .toList();
+        show(json, () -> print(findings));
+        boolean stopsTraffic = findings.stream().anyMatch(finding -> finding.level() == Level.PROBLEM);
+        return stopsTraffic ? ExitCode.FAILED : ExitCode.DONE;
     }
 
     private void print(List<Finding> findings) {
+        print(findings, Level.GOOD);
+        boolean isGood = findings.stream().allMatch(finding -> finding.level() == Level.GOOD);
+        out().println(isGood ? "no problems found" : "\nWhat to do, the most important first:");
+        print(findings, Level.PROBLEM);
+        print(findings, Level.WARNING);
+    }
+
+    private void print(List<Finding> findings, Level level) {
         findings.stream()
-                .filter(finding -> finding.level() == Level.GOOD)
-                .forEach(finding -> out().println(finding.level().mark() + " " + finding.text()));
-        List<Finding> todo = findings.stream()
-                .filter(finding -> finding.level() != Level.GOOD)
-                .sorted(Comparator.comparing(Finding::level))
-                .toList();
-        out().println(todo.isEmpty() ? "no problems found" : "\nWhat to do, the most important first:");
-        todo.forEach(finding -> out().println(finding.level().mark() + " " + finding.text()));
+                .filter(finding -> finding.level() == level)
+                .forEach(finding -> out().println(level.mark() + " " + finding.text()));
     }
 }

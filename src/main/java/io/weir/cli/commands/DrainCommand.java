@@ -11,6 +11,7 @@ import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.DrainRows;
 import io.weir.engine.DrainStatus;
 import io.weir.model.ControlPlane;
+import io.weir.model.Interrupts;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -105,26 +106,17 @@ final class DrainCommand extends NodeCommand {
         return ViewReader.list(drains, DrainView.class).stream().map(DrainView::status);
     }
 
-    /**
-     * Keeps only the drains of the given proxy. The API lists the target's drains in all proxies, including drains that
-     * other callers started.
-     */
+    /** The API lists the target's drains in all proxies, including drains that other callers started. */
     private JsonNode filterByProxy(JsonNode drains) {
-        return ViewReader.filter(
-                drains,
-                DrainView.class,
-                drain -> proxy == null || drain.proxyName().equals(proxy));
+        return ViewReader.filter(drains, DrainView.class, drain -> proxy == null || proxy.equals(drain.proxyName()));
     }
 
     private JsonNode await(NodeClient node, JsonNode started) {
         JsonNode now = started;
         long lastResponseNanos = System.nanoTime();
         while (states(now).anyMatch(state -> state == DrainStatus.State.DRAINING)) {
-            try {
-                Thread.sleep(POLL_INTERVAL);
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-                throw new CommandFailure(ExitCode.FAILED, "interrupted; the drain continues", interrupted);
+            if (!Interrupts.await(() -> Thread.sleep(POLL_INTERVAL))) {
+                throw CommandFailure.failed("interrupted; the drain continues");
             }
             try {
                 now = drains(node);
@@ -143,7 +135,7 @@ final class DrainCommand extends NodeCommand {
         return node.find(NodeClient.path("drains", target))
                 .map(this::filterByProxy)
                 .filter(drains -> !drains.isEmpty())
-                .orElseThrow(() -> new CommandFailure(
-                        ExitCode.FAILED, "the drain of " + target + " was cancelled before it completed"));
+                .orElseThrow(
+                        () -> CommandFailure.failed("the drain of " + target + " was cancelled before it completed"));
     }
 }

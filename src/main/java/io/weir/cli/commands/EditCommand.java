@@ -4,12 +4,10 @@ package io.weir.cli.commands;
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
-import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 @Command(name = "edit", description = """
@@ -21,7 +19,7 @@ final class EditCommand extends TextCommand {
 
     @Override
     int call(NodeClient node) {
-        String text = marked(ViewReader.read(node.get("revisions/current"), RevisionTextView.class), "");
+        String text = marked(node.get("revisions/current", RevisionTextView.class), "");
         try {
             Path file = Files.createTempFile("weir-", ".edn");
             Files.writeString(file, text);
@@ -37,29 +35,21 @@ final class EditCommand extends TextCommand {
                 }
             }
         } catch (IOException failed) {
-            throw new CommandFailure(
-                    ExitCode.FAILED, "cannot edit in a temporary file: " + failed.getMessage(), failed);
+            throw CommandFailure.failed("cannot edit in a temporary file: " + failed.getMessage(), failed);
         }
         return ExitCode.DONE;
     }
 
     /** Runs the editor through a shell, because $VISUAL or $EDITOR may contain options. */
     private void edit(Path file) throws IOException {
-        String editor = Stream.of("VISUAL", "EDITOR")
-                .flatMap(name -> services().nonBlank(name).stream())
-                .findFirst()
-                .orElse("editor");
-        int code = new ProcessBuilder("sh", "-c", editor + " \"$1\"", "sh", file.toString())
-                .inheritIO()
-                .start()
-                .onExit()
-                .join()
-                .exitValue();
+        String editor = services()
+                .nonBlank("VISUAL")
+                .orElse(services().nonBlank("EDITOR").orElse("editor"));
+        ProcessBuilder shell = new ProcessBuilder("sh", "-c", editor + " \"$1\"", "sh", file.toString());
+        int code = shell.inheritIO().start().onExit().join().exitValue();
         if (code != 0) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "nothing has changed, because '" + editor + "' exited with " + code
-                            + "; set EDITOR to use another editor");
+            throw CommandFailure.failed("nothing has changed, because '" + editor + "' exited with " + code
+                    + "; set EDITOR to use another editor");
         }
     }
 }

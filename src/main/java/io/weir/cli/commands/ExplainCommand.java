@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
+import io.weir.cli.client.QueryString;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.Table;
 import io.weir.stats.diagnosis.Explanation;
-import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -40,18 +38,11 @@ final class ExplainCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        JsonNode response = node.get(NodeClient.path(
-                "explain",
-                Map.of(
-                        "client",
-                        Optional.of(client),
-                        "vip",
-                        Optional.of(vip),
-                        "udp",
-                        Optional.of(String.valueOf(udp)),
-                        "sni",
-                        Optional.ofNullable(sni))));
-        show(response, Explanation.class, explanation -> {
+        QueryString query = QueryString.of("client", client)
+                .with("vip", vip)
+                .with("udp", udp)
+                .with("sni", sni);
+        show(node.get("explain" + query.text()), Explanation.class, explanation -> {
             Table table = new Table("STEP", "");
             String last = "";
             for (Explanation.Step step : explanation.steps()) {

@@ -100,8 +100,12 @@ final class HealthCommand extends NodeCommand {
     private int oneTarget(NodeClient node, String proxy, Endpoint target) {
         String path = NodeClient.path("health", proxy, target.toString());
         if (check) {
-            return printResult(
-                    trial.given().isEmpty() ? node.post(path + "/check") : runTrialCheck(node, proxy, target));
+            Map<String, Object> request = new HashMap<>(trial.given());
+            if (request.isEmpty()) {
+                return printResult(node.post(path + "/check"));
+            }
+            request.putAll(Map.of("proxy", proxy, "target", target.toString()));
+            return printResult(node.post("checks", request));
         }
         JsonNode response =
                 force == null ? node.get(NodeClient.path("health", proxy)) : node.put(path, Map.of("status", force));
@@ -114,22 +118,16 @@ final class HealthCommand extends NodeCommand {
                     .toList();
             String hint =
                     known.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(target.toString(), known);
-            throw new CommandFailure(ExitCode.FAILED, "proxy '" + proxy + "' has no target " + target + hint);
+            throw CommandFailure.failed("proxy '" + proxy + "' has no target " + target + hint);
         }
         show(rows, () -> print(ViewReader.list(rows, TargetRow.class)));
         return ExitCode.DONE;
     }
 
-    private JsonNode runTrialCheck(NodeClient node, String proxy, Endpoint target) {
-        Map<String, Object> request = new HashMap<>(trial.given());
-        request.put("proxy", proxy);
-        request.put("target", target.toString());
-        return node.post("checks", request);
-    }
-
     private int printResult(JsonNode response) {
         CheckView result = ViewReader.read(response, CheckView.class);
-        String outcome = result.success() ? "passed" : result.made() ? "failed" : "not made";
+        String failure = result.made() ? "failed" : "not made";
+        String outcome = result.success() ? "passed" : failure;
         String latency =
                 result.latencyMs().map(millis -> " in " + millis + " ms").orElse("");
         show(response, () -> out().println(outcome + latency + ": " + result.message()));
@@ -153,7 +151,8 @@ final class HealthCommand extends NodeCommand {
                 health.forced().map(up -> up ? "up" : "down").orElse("-")));
         if (isShared) {
             List<String> nodes = health.checkedByNames().isEmpty() ? health.checkedBy() : health.checkedByNames();
-            cells.add(nodes.isEmpty() ? health.checkedHere() ? "this node" : "-" : String.join(", ", nodes));
+            String withoutPeers = health.checkedHere() ? "this node" : "-";
+            cells.add(nodes.isEmpty() ? withoutPeers : String.join(", ", nodes));
         }
         cells.add(health.lastError().isEmpty() ? "-" : health.lastError());
         return cells;

@@ -7,7 +7,6 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
 import java.time.Instant;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -35,17 +34,13 @@ final class HistoryCommand extends NodeCommand {
     }
 
     private void list(HistoryView history) {
-        new Table("REVISION", "STATE", "TIME", "NODE", "AUTHOR", "CHANGE")
-                .rows(
-                        history.revisions(),
-                        row -> List.of(
-                                row.state().matches("lost|aside") ? row.id() : row.number(),
-                                row.state(),
-                                Instant.ofEpochSecond(row.timeMs() / 1000),
-                                row.node(),
-                                row.author(),
-                                row.note()))
-                .print(out());
+        Table table = new Table("REVISION", "STATE", "TIME", "NODE", "AUTHOR", "CHANGE");
+        for (var row : history.revisions()) {
+            Object name = row.state().matches("lost|aside") ? row.id() : row.number();
+            Instant time = Instant.ofEpochSecond(row.timeMs() / 1000);
+            table.row(name, row.state(), time, row.node(), row.author(), row.note());
+        }
+        table.print(out());
         history.confirmSec()
                 .ifPresent(seconds -> out().println("the newest revision is rolled back in " + seconds
                         + " s unless you run 'weir confirm'"));

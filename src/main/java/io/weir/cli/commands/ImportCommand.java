@@ -46,21 +46,17 @@ final class ImportCommand extends Subcommand {
     public Integer call() {
         Import imported =
                 Switchover.read(services(), file, Optional.ofNullable(from).map(ImportCommand::dialect));
-        out().print(
-                        vrrp
-                                ? imported.keepalived()
-                                        .orElseThrow(() -> CommandFailure.usage(
-                                                "--vrrp: " + file + " has no vrrp_instance; leave the option out"))
-                                : imported.configuration(Map.of()));
+        Optional<String> keepalived = imported.keepalived();
+        if (vrrp && keepalived.isEmpty()) {
+            throw CommandFailure.usage("--vrrp: " + file + " has no vrrp_instance; leave the option out");
+        }
+        out().print(vrrp ? keepalived.get() : imported.configuration(Map.of()));
         out().flush();
-        StringBuilder remarks = new StringBuilder();
-        imported.remarks().forEach(line -> remarks.append(line).append('\n'));
-        imported.keepalived()
-                .filter(_ -> !vrrp)
-                .ifPresent(text -> remarks.append(
-                                "\nVRRP stays with keepalived. This is its new configuration (--vrrp prints only this):\n\n")
-                        .append(ControlCharacters.replaceInLines(text)));
-        err().print(remarks);
+        imported.remarks().forEach(line -> err().print(line + "\n"));
+        if (!vrrp && keepalived.isPresent()) {
+            err().print("\nVRRP stays with keepalived. This is its new configuration (--vrrp prints only this):\n\n");
+            err().print(ControlCharacters.replaceInLines(keepalived.get()));
+        }
         err().flush();
         return imported.breaks() ? ExitCode.FAILED : ExitCode.DONE;
     }

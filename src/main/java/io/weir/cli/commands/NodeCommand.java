@@ -43,8 +43,7 @@ abstract class NodeCommand extends PrintingCommand {
         try {
             return Endpoint.parseTarget(text);
         } catch (IllegalArgumentException invalid) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, invalid.getMessage() + "; 'weir status' lists the targets", invalid);
+            throw CommandFailure.usage(invalid.getMessage() + "; 'weir status' lists the targets", invalid);
         }
     }
 
@@ -65,11 +64,11 @@ abstract class NodeCommand extends PrintingCommand {
     }
 
     /** Creates the result for a command that was run with {@code --if-needed} and had nothing to do. */
-    static JsonNode unchanged(String why) {
+    static JsonNode unchanged(String reason) {
         return JsonNodeFactory.instance
                 .objectNode()
                 .put("success", true)
-                .put("message", "nothing has changed: " + why)
+                .put("message", "nothing has changed: " + reason)
                 .put("changed", false);
     }
 }

@@ -7,11 +7,9 @@ import io.weir.admin.routes.PersistenceRoutes.ClearedView;
 import io.weir.admin.routes.PersistenceRoutes.StoredClientsView;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
+import io.weir.cli.client.QueryString;
 import io.weir.cli.render.Table;
 import io.weir.model.Plural;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -48,13 +46,9 @@ final class PersistenceCommand extends NodeCommand {
     @Override
     int call(NodeClient node) {
 
-        String path = NodeClient.path(
-                "persistence",
-                Map.of(
-                        "proxy", Optional.ofNullable(proxy),
-                        "client", Optional.ofNullable(client),
-                        "server", Optional.ofNullable(server),
-                        "all", Optional.of("true").filter(_ -> clear && all)));
+        QueryString query =
+                QueryString.of("proxy", proxy).with("client", client).with("server", server);
+        String path = "persistence" + (clear && all ? "?all=true" : query.text());
         if (clear) {
             show(
                     node.delete(path),
@@ -68,11 +62,10 @@ final class PersistenceCommand extends NodeCommand {
 
     private void print(StoredClientsView stored) {
         if (stored.count() > 0) {
-            new Table("GROUP", "CLIENT", "SERVER", "EXPIRES")
-                    .rows(
-                            stored.clients(),
-                            row -> List.of(row.group(), row.client(), row.server(), row.expiresSec() + " s"))
-                    .print(out());
+            Table table = new Table("GROUP", "CLIENT", "SERVER", "EXPIRES");
+            stored.clients()
+                    .forEach(row -> table.row(row.group(), row.client(), row.server(), row.expiresSec() + " s"));
+            table.print(out());
         }
         int listed = stored.clients().size();
         out().println((listed < stored.count() ? "the first " + listed + " of " : "")

@@ -5,12 +5,10 @@ import io.weir.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.EnumSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 final class Privileges {
 
@@ -22,9 +20,6 @@ final class Privileges {
         CAP_SYS_ADMIN(21),
         CAP_PERFMON(38),
         CAP_BPF(39);
-
-        /** CAP_SYS_ADMIN implies these newer capabilities. */
-        private static final Set<Capability> INCLUDED = EnumSet.of(CAP_PERFMON, CAP_BPF);
 
         private final int bit;
 
@@ -50,19 +45,15 @@ final class Privileges {
         }
     }
 
-    /**
-     * Names the missing capabilities, and advises how to get them: with sudo, or in the container or systemd unit.
-     *
-     * @param status the lines of /proc/PID/status (proc(5))
-     */
+    /** Names the missing capabilities, with advice. {@code status} has the lines of /proc/PID/status (proc(5)). */
     static Optional<String> missing(List<String> status, Capability... more) {
         long effective = set(status, "CapEff:");
-        List<Capability> missing = Stream.concat(
-                        Stream.of(Capability.CAP_NET_ADMIN, Capability.CAP_BPF, Capability.CAP_PERFMON),
-                        Stream.of(more))
-                .filter(one -> !one.in(effective))
-                .filter(one -> !Capability.INCLUDED.contains(one) || !Capability.CAP_SYS_ADMIN.in(effective))
-                .toList();
+        List<Capability> missing = new ArrayList<>(List.of(Capability.CAP_NET_ADMIN));
+        if (!Capability.CAP_SYS_ADMIN.in(effective)) { // CAP_SYS_ADMIN implies these newer capabilities
+            missing.addAll(List.of(Capability.CAP_BPF, Capability.CAP_PERFMON));
+        }
+        missing.addAll(List.of(more));
+        missing.removeIf(capability -> capability.in(effective));
         if (missing.isEmpty()) {
             return Optional.empty();
         }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import static io.weir.cli.CommandFailure.refuseIf;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.Rebalances;
 import io.weir.admin.Rebalances.RebalanceStatus;
@@ -14,7 +12,6 @@ import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
 import io.weir.model.Plural;
 import java.io.PrintWriter;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -56,9 +53,7 @@ final class RebalanceCommand extends NodeCommand {
 
     @Override
     void validateOptions() {
-        refuseIf(
-                rate < 1 || rate > Rebalances.MAX_RATE,
-                "--rate must be from 1 to " + Rebalances.MAX_RATE + ", not " + rate);
+        CommandFailure.requireRange("--rate", rate, 1, Rebalances.MAX_RATE);
     }
 
     @Override
@@ -73,16 +68,13 @@ final class RebalanceCommand extends NodeCommand {
         // With --json, standard output has only the result.
         printPlan(plan, isJson() ? err() : out());
         String connections = Plural.of(plan.planned(), "connection");
-        if (!yes
-                && !isConfirmed(
-                        "Reset up to " + connections + ", " + rate + " per second?",
-                        "nothing was reset: there is no terminal to confirm on; --yes resets up to " + connections
-                                + " without confirmation")) {
-            throw new CommandFailure(ExitCode.FAILED, "no connection was reset");
+        String withoutTerminal = "nothing was reset: there is no terminal to confirm on; --yes resets up to "
+                + connections + " without confirmation";
+        if (!yes && !isConfirmed("Reset up to " + connections + ", " + rate + " per second?", withoutTerminal)) {
+            throw CommandFailure.failed("no connection was reset");
         }
         if (!follow(node, path + "?rate=" + rate + "&max-resets=" + plan.planned())) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
+            throw CommandFailure.failed(
                     "the connection to the node was lost, which ends the resets; if its process has died, start it"
                             + " to end the steering too; --dry-run shows what is left");
         }
@@ -143,15 +135,11 @@ final class RebalanceCommand extends NodeCommand {
 
     private static void printTargets(RebalanceView view, String lastColumn, PrintWriter to) {
         boolean isPlan = view.status() == RebalanceStatus.PLANNED;
-        new Table("GROUP", "TARGET", "OPEN", "SHARE", lastColumn)
-                .rows(
-                        view.targets(),
-                        target -> List.of(
-                                target.group(),
-                                target.targetId(),
-                                target.connections(),
-                                target.share(),
-                                isPlan ? target.planned() : target.reset()))
-                .print(to);
+        Table table = new Table("GROUP", "TARGET", "OPEN", "SHARE", lastColumn);
+        for (var row : view.targets()) {
+            table.row(
+                    row.group(), row.targetId(), row.connections(), row.share(), isPlan ? row.planned() : row.reset());
+        }
+        table.print(to);
     }
 }

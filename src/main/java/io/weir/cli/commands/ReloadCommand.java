@@ -43,11 +43,8 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API. If the CLI cannot use the API, it sends SIGHUP, which needs no credentials.
-     *
-     * <p>The fallback is needed because the CLI reads its API key and certificate from the configuration file. The user
-     * has just edited that file. The edit may have removed these credentials, or replaced them with ones that the node
-     * does not know yet.
+     * Reloads through the admin API, or else by SIGHUP, which needs no credentials. The CLI reads its API key and
+     * certificate from the file that the user has just edited, so they may be missing or still unknown to the node.
      */
     private List<Change> reload() {
         try {
@@ -102,10 +99,7 @@ final class ReloadCommand extends PrintingCommand {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /**
-     * Warns if the file given with -c differs from the running configuration. The CLI uses that file only to get the
-     * node's address. The node always reloads the file that it was started with.
-     */
+    /** Warns if the -c file differs from the running configuration. That file only gives the node's address. */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // a pipe can be read only once, and it was already read to get the node's address

@@ -2,8 +2,7 @@
 package io.weir.cli.commands;
 
 import io.weir.cli.client.NodeClient;
-import java.util.Map;
-import java.util.Optional;
+import io.weir.cli.client.QueryString;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -26,8 +25,7 @@ final class RollbackCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        return report(node.post(NodeClient.path(
-                "revisions/rollback",
-                Map.of("to", Optional.ofNullable(revision), "dry-run", Optional.of("" + dryRun)))));
+        QueryString query = QueryString.of("to", revision).with("dry-run", dryRun);
+        return report(node.post("revisions/rollback" + query.text()));
     }
 }

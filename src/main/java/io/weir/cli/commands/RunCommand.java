@@ -50,7 +50,7 @@ final class RunCommand extends Subcommand {
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {
             stopping.set(true);
-            stop(started, log, stopped(desired.settings()));
+            stop(started, log, desired.settings().onStop());
             stopped.countDown();
         }));
         Daemon node = start(services, request, started);
@@ -80,20 +80,14 @@ final class RunCommand extends Subcommand {
         }
     }
 
-    private static String stopped(Settings settings) {
-        return settings.onStop() == Settings.OnStop.DETACH
-                ? "stopped, and the data path is detached"
-                : "stopped; the data path continues forwarding until 'weir detach'";
-    }
-
-    /**
-     * Stops the node. If the node is still starting, first waits until the start has finished, because a half-started
-     * node cannot be stopped.
-     */
-    private static void stop(CompletableFuture<Daemon> started, Logger log, String stopped) {
+    /** Waits until the start has finished, because a half-started node cannot be stopped, and then stops the node. */
+    private static void stop(CompletableFuture<Daemon> started, Logger log, Settings.OnStop onStop) {
         try {
             started.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).close();
-            log.info(stopped);
+            log.info(
+                    onStop == Settings.OnStop.DETACH
+                            ? "stopped, and the data path is detached"
+                            : "stopped; the data path continues forwarding until 'weir detach'");
         } catch (ExecutionException failed) {
             log.debug("stopped without having started", failed);
         } catch (TimeoutException | InterruptedException e) {

@@ -5,7 +5,6 @@ import static io.weir.cli.CommandFailure.refuseIf;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.FileArgument;
 import io.weir.model.Desired;
 import io.weir.node.RunRequest;
@@ -82,20 +81,15 @@ final class RunOptions {
                 interfaces.isEmpty() ? Optional.of(config == null ? DEFAULT_CONFIG : config) : Optional.empty();
         Configuration configuration = file.isPresent() ? fromFile(services, file.get()) : fromFlags(services);
         Desired desired = configuration.desired();
-        return new RunRequest(
-                stats ? new Desired(desired.proxies(), desired.settings().withStatsEnabled(true)) : desired,
-                file,
-                stats,
-                watch,
-                configuration.warnings());
+        Desired wanted =
+                stats ? new Desired(desired.proxies(), desired.settings().withStatsEnabled(true)) : desired;
+        return new RunRequest(wanted, file, stats, watch, configuration.warnings());
     }
 
     private Configuration fromFile(CommandServices services, Path file) {
         refuseIf(port != null || target != null, "-p and -t need an interface: add -i IFACE");
         Configuration configuration = services.loadForStart(file);
-        if (!configuration.refusals().isEmpty()) {
-            throw new CommandFailure(ExitCode.USAGE, configuration.refusals());
-        }
+        CommandFailure.refuseIfAny(configuration.refusals());
         configuration.requireUsableFiles();
         return configuration;
     }

@@ -9,6 +9,7 @@ import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
 import io.weir.cli.setup.SetupUndo;
 import io.weir.cli.setup.Switchover;
+import io.weir.config.setup.Network;
 import io.weir.config.setup.Setup;
 import io.weir.config.setup.SetupRequest.Part;
 import io.weir.model.IpAddress;
@@ -82,21 +83,15 @@ final class SetupCommand extends Subcommand {
                     "The default gateway of a pair's backends, which moves with the VIPs; one for each address family")
     private List<String> gateways = new ArrayList<>();
 
-    @Option(
-            names = "--mode",
-            paramLabel = "MODE",
-            description =
-                    "nat: backends see the client's address and must reply through this host (default); full-nat: backends "
-                            + "need no change; dsr: backends have the VIP and reply directly")
+    @Option(names = "--mode", paramLabel = "MODE", description = """
+            nat: backends see the client's address and must reply through this host (default); full-nat: backends \
+            need no change; dsr: backends have the VIP and reply directly""")
     private String mode = "nat";
 
-    @Option(
-            names = "--source-address",
-            paramLabel = "ADDRESS",
-            description =
-                    "With full-nat or --from, the source address that backends see; repeatable (default: the VIP, or this host's "
-                            + "address). With --bgp, write this node's address in an unused prefix, as in 10.9.0.1/28, so that "
-                            + "connections survive the node")
+    @Option(names = "--source-address", paramLabel = "ADDRESS", description = """
+            With full-nat or --from, the source address that backends see; repeatable (default: the VIP, or this \
+            host's address). With --bgp, write this node's address in an unused prefix, as in 10.9.0.1/28, so that \
+            connections survive the node""")
     private List<String> sources = new ArrayList<>();
 
     @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
@@ -117,12 +112,9 @@ final class SetupCommand extends Subcommand {
     @Mixin
     private final TokenOptions token = new TokenOptions();
 
-    @Option(
-            names = "--from",
-            paramLabel = "FILE",
-            description =
-                    "Replace the keepalived, HAProxy or nginx that uses this file, and import its services. With --join, the "
-                            + "services come from the cluster")
+    @Option(names = "--from", paramLabel = "FILE", description = """
+            Replace the keepalived, HAProxy or nginx that uses this file, and import its services. With --join, the \
+            services come from the cluster""")
     private @Nullable Path from;
 
     @Option(names = "--undo", description = "Restore the files and services that this command changed")
@@ -169,17 +161,14 @@ final class SetupCommand extends Subcommand {
     }
 
     private Setup setup() {
-        Setup setup = new SetupQuestions(
-                        services(),
-                        out(),
-                        new SetupQuestions.FixedOptions(
-                                name(),
-                                unicast,
-                                mode(),
-                                BgpOptions.addresses(sources),
-                                bgp.peering(peers.stream().skip(1).toList(), sources),
-                                cloud.cloud()),
-                        options())
+        var fixed = new SetupQuestions.FixedOptions(
+                name(),
+                unicast,
+                mode(),
+                BgpOptions.addresses(sources),
+                bgp.peering(peers.stream().skip(1).toList(), sources),
+                cloud.cloud());
+        Setup setup = new SetupQuestions(services(), out(), fixed, options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services()));
         return shared ? setup.shared() : setup;
     }
@@ -197,23 +186,18 @@ final class SetupCommand extends Subcommand {
         if (dryRun) {
             return ExitCode.DONE;
         }
+        String noTerminal =
+                "nothing was written: there is no terminal to confirm on; --yes writes without confirmation";
         if (!files.isChanged()) {
             out().println("the files are up to date");
-        } else if (yes
-                || isConfirmed(
-                        "Write these files?",
-                        "nothing was written: there is no terminal to confirm on; --yes writes without confirmation")) {
+        } else if (yes || isConfirmed("Write these files?", noTerminal)) {
             files.write(services()).forEach(out()::println);
         } else {
             out().println("nothing was written" + (join == null ? "" : ", but the token is used up"));
             return ExitCode.DONE;
         }
         if (isForThisHost()) {
-            SetupChecks.warnings(
-                            () -> services().load(etc.resolve("weir/weir.edn")).desired(),
-                            etc.resolve("keepalived/keepalived.conf"),
-                            services().network())
-                    .forEach(out()::println);
+            SetupChecks.warnings(etc, services()).forEach(out()::println);
         }
         nextSteps.forEach(out()::println);
         return ExitCode.DONE;
@@ -233,10 +217,8 @@ final class SetupCommand extends Subcommand {
         if (dryRun) {
             return ExitCode.DONE;
         }
-        if (!yes
-                && !isConfirmed(
-                        "Undo the setup?",
-                        "nothing was changed, because there is no terminal to confirm on: add --yes")) {
+        String noTerminal = "nothing was changed, because there is no terminal to confirm on: add --yes";
+        if (!yes && !isConfirmed("Undo the setup?", noTerminal)) {
             out().println("nothing was changed");
             return ExitCode.DONE;
         }
@@ -265,10 +247,8 @@ final class SetupCommand extends Subcommand {
     }
 
     private int join() {
-        if (join == null
-                || !token.isGiven()
-                || hasOptionsOtherThan(
-                        "join|token|token-file|" + (from == null ? "interface|source-address" : "from"))) {
+        String allowed = "join|token|token-file|" + (from == null ? "interface|source-address" : "from");
+        if (join == null || !token.isGiven() || hasOptionsOtherThan(allowed)) {
             throw CommandFailure.usage(
                     "--join needs --token or --token-file, and otherwise accepts only --interface and --source-address, or --from: 'weir cluster invite' on a node of the cluster prints the command");
         }
@@ -277,35 +257,27 @@ final class SetupCommand extends Subcommand {
                 .map(file -> new Switchover(services(), Switchover.read(services(), file, Optional.empty()), etc));
         List<IpAddress> ownSources = SetupQuestions.addresses("--source-address", BgpOptions.addresses(sources));
         String[] welcome = services().join(join, token.read()).split("\0", 2);
+        String keys = welcome[0];
+        String peerFile = welcome[1];
         if (switchover.isPresent()) {
-            SetupFiles files = switchover.get().filesForJoining(welcome[1], welcome[0]);
+            SetupFiles files = switchover.get().filesForJoining(peerFile, keys);
             files.requireValid(services());
             return write(files, switchover.get().stepsAfterJoining());
         }
-        List<String> routed = BgpOptions.joiningSources(welcome[1], ownSources);
-        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupFromOptions(options, routed));
-        SetupFiles files = new SetupFiles(
-                etc,
-                setup.map(own -> own.configuration(welcome[1]))
-                        .orElseGet(() -> Setup.withSources(welcome[1], ownSources)),
-                setup,
-                welcome[0]);
+        List<String> routed = BgpOptions.joiningSources(peerFile, ownSources);
+        Optional<Setup> setup = Setup.optionsIn(peerFile).flatMap(options -> setupFromOptions(options, routed));
+        String text = setup.isPresent() ? setup.get().configuration(peerFile) : Setup.withSources(peerFile, ownSources);
+        SetupFiles files = new SetupFiles(etc, text, setup, keys);
         files.requireValid(services());
-        return write(
-                files,
-                setup.map(own -> nextSteps(own, false))
-                        .orElse(List.of(
-                                "",
-                                "Then, on this host:",
-                                "  systemctl restart weir",
-                                "and set keepalived or BIRD up as on the other nodes. In a copy of their keepalived.conf, change"
-                                        + " priority, state and the unicast addresses.")));
+        String byHand = "and set keepalived or BIRD up as on the other nodes. In a copy of their keepalived.conf,"
+                + " change priority, state and the unicast addresses.";
+        List<String> manualSteps = List.of("", "Then, on this host:", "  systemctl restart weir", byHand);
+        return write(files, setup.map(own -> nextSteps(own, false)).orElse(manualSteps));
     }
 
     /**
-     * Builds the setup for a host that joins a cluster. {@code options} are the {@code weir setup} options that the
-     * inviting node sent. Returns empty if the cluster uses VRRP and already has two nodes, because Weir generates
-     * keepalived's configuration only for a pair of nodes.
+     * Builds a joining host's setup from the inviting node's {@code weir setup} options. Returns empty for the third
+     * node of a VRRP cluster, because Weir generates keepalived's configuration only for a pair.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();
@@ -314,29 +286,21 @@ final class SetupCommand extends Subcommand {
         first.spec = spec;
         first.clients = clients;
         first.sources.addAll(routedSources);
-        services()
-                .network()
-                .addresses()
-                .forEach(own -> first.peers.remove(own.address().toString()));
+        for (Network.Held own : services().network().addresses()) {
+            first.peers.remove(own.address().toString());
+        }
         return first.peers.size() == 1 || options.contains("--bgp") ? Optional.of(first.setup()) : Optional.empty();
     }
 
     private Map<Part, List<String>> options() {
-        return Map.of(
-                Part.VIPS,
-                vips,
-                Part.PORTS,
-                ports,
-                Part.PROTOCOL,
-                udp ? List.of("udp") : List.of(),
-                Part.TARGETS,
-                targets,
-                Part.PEER,
-                peers.stream().limit(1).toList(),
-                Part.GATEWAYS,
-                gateways,
-                Part.INTERFACE,
-                Stream.ofNullable(clients).toList());
+        return Map.ofEntries(
+                Map.entry(Part.VIPS, vips),
+                Map.entry(Part.PORTS, ports),
+                Map.entry(Part.PROTOCOL, udp ? List.of("udp") : List.of()),
+                Map.entry(Part.TARGETS, targets),
+                Map.entry(Part.PEER, peers.stream().limit(1).toList()),
+                Map.entry(Part.GATEWAYS, gateways),
+                Map.entry(Part.INTERFACE, Stream.ofNullable(clients).toList()));
     }
 
     private Mode mode() {
@@ -364,19 +328,16 @@ final class SetupCommand extends Subcommand {
                 ? "  usermod -aG bird weir && systemctl restart weir bird"
                 : "  systemctl restart weir" + (setup.peer().isPresent() ? " keepalived" : "");
         steps.add(restart);
-        setup.optionsOfPeer()
-                .filter(_ -> isFirst)
-                .ifPresent(options -> steps.addAll(
-                        shared
-                                ? List.of(
-                                        "  weir cluster invite",
-                                        "and run the command that it prints on the other host, unless you already have.")
-                                : List.of(
-                                        "  scp -p " + etc.resolve("weir/keyring") + " root@"
-                                                + setup.peer().orElseThrow().beforePort() + ":/etc/weir/",
-                                        "and on the other host, unless it is already set up:",
-                                        "  weir setup " + options + " --yes",
-                                        restart)));
+        Optional<String> peerOptions = setup.optionsOfPeer().filter(_ -> isFirst);
+        if (peerOptions.isPresent() && shared) {
+            steps.add("  weir cluster invite");
+            steps.add("and run the command that it prints on the other host, unless you already have.");
+        } else if (peerOptions.isPresent()) {
+            steps.add(SetupFiles.copyKeyringCommand(etc, setup.peer().orElseThrow()));
+            steps.add("and on the other host, unless it is already set up:");
+            steps.add("  weir setup " + peerOptions.get() + " --yes");
+            steps.add(restart);
+        }
         steps.addAll(setup.networkNotes());
         if (mode() == Mode.DSR) {
             steps.add("'weir backend PROXY' prints what each backend needs.");

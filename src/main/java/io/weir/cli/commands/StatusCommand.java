@@ -75,16 +75,12 @@ final class StatusCommand extends PrintingCommand {
                         status.sniRoutes(),
                         row -> List.of(String.join(",", row.listeners()), row.sniHostname(), shares(row.targets())))
                 .printSection(out);
-        new Table("TARGET", "ACTIVE", "CONNECTIONS", "BYTES TO", "BYTES FROM")
-                .rows(
-                        status.targets(),
-                        row -> List.of(
-                                row.targetId(),
-                                row.volume().active(),
-                                row.opened(),
-                                row.volume().bytesToTarget(),
-                                row.volume().bytesToClient()))
-                .printSection(out);
+        Table targets = new Table("TARGET", "ACTIVE", "CONNECTIONS", "BYTES TO", "BYTES FROM");
+        for (StatusView.TargetView row : status.targets()) {
+            StatusView.VolumeView volume = row.volume();
+            targets.row(row.targetId(), volume.active(), row.opened(), volume.bytesToTarget(), volume.bytesToClient());
+        }
+        targets.printSection(out);
         new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS")
                 .rows(
                         status.hellos(),

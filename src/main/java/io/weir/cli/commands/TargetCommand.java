@@ -6,8 +6,6 @@ import static io.weir.cli.CommandFailure.refuseIf;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.views.Views;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
-import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.model.Target;
 import io.weir.model.TargetName;
@@ -79,20 +77,14 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /**
-     * Fails with a hint if the user gave only a host, but the configured target also has a port. Without this check,
-     * the command would only say that the target is unknown. Users are likely to omit the port, because
-     * {@code weir drain} accepts a bare host.
-     */
+    /** Fails with a hint if the user omitted the target's port, which is likely because "weir drain" allows that. */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
-        for (Views.TargetView present : ViewReader.read(
-                        node.get(NodeClient.path("proxies", proxy)), Views.ProxyView.class)
-                .targets()) {
+        Views.ProxyView view = node.get(NodeClient.path("proxies", proxy), Views.ProxyView.class);
+        for (Views.TargetView present : view.targets()) {
             String id = present.targetId();
             if (id.replaceAll("^\\[|]?:[^:]*$", "").equalsIgnoreCase(host)) {
-                throw new CommandFailure(
-                        ExitCode.FAILED,
+                throw CommandFailure.failed(
                         "nothing has changed: " + proxy + " has " + id + "; write the target with its port");
             }
         }

@@ -23,10 +23,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * A command that replaces the whole configuration with a new version (a revision). It validates the new text on all
- * nodes, shows the changes, and asks for confirmation.
- */
+/** Replaces the whole configuration with a new revision, after validation on all nodes and a confirmation. */
 abstract class TextCommand extends NodeCommand {
 
     /**
@@ -37,10 +34,7 @@ abstract class TextCommand extends NodeCommand {
 
     private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
-    /**
-     * Finds control characters between EDN tokens, and captures them as group 1. The pattern also matches whole strings
-     * and comments, so that control characters inside those are not captured.
-     */
+    /** Captures control characters between EDN tokens as group 1. Strings and comments match without a capture. */
     private static final Pattern CONTROL_AS_BLANK =
             Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
 
@@ -57,10 +51,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns the text of a backup: a revision's configuration, followed by its allow and deny lists.
-     *
-     * <p>Control characters between EDN tokens are replaced with spaces. Otherwise the CLI would print them as escape
-     * sequences, and the backup would not be valid EDN.
+     * Returns the text of a backup: a revision's configuration and access lists. Control characters between tokens
+     * become spaces, because the CLI would print them as escapes, which are not valid EDN there.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK
@@ -102,10 +94,9 @@ abstract class TextCommand extends NodeCommand {
         if (dryRun || !isNew) {
             return !isNew;
         }
-        if (!yes
-                && !isConfirmed(
-                        "Apply this?",
-                        "nothing has changed: there is no terminal to confirm on; --yes applies without confirmation")) {
+        String noTerminal =
+                "nothing has changed: there is no terminal to confirm on; --yes applies without confirmation";
+        if (!yes && !isConfirmed("Apply this?", noTerminal)) {
             out().println("nothing has changed");
             return false;
         }
@@ -116,15 +107,12 @@ abstract class TextCommand extends NodeCommand {
         return true;
     }
 
-    /**
-     * Returns a warning for each access list whose contents are missing from a backup. A missing list is not an error,
-     * because earlier Weir versions did not include lists in backups.
-     */
+    /** Warns of each access list that a backup lacks. That is no error, as backups of earlier versions have none. */
     private static List<String> missingListWarnings(NodeClient node, String backup, String name) {
         List<Path> missing = Failures.ofConfig(() -> StoredList.missingIn(backup, name));
         List<String> loaded = missing.isEmpty()
                 ? List.of()
-                : ViewReader.read(node.get("config"), AccessListsView.class).files();
+                : node.get("config", AccessListsView.class).files();
         return missing.stream()
                 .map(file -> name + " has no ';; weir-list' line with the contents of " + file + ", so "
                         + (loaded.contains(file.toString())

@@ -4,7 +4,6 @@ package io.weir.cli.commands;
 import static io.weir.cli.CommandFailure.refuseIf;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -53,8 +52,7 @@ final class TokenOptions {
                 return firstToken(in);
             }
         } catch (IOException unreadable) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
+            throw CommandFailure.usage(
                     "--token-file: cannot read " + file + "; give a readable file, or - for standard input",
                     unreadable);
         }

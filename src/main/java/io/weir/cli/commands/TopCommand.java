@@ -13,6 +13,7 @@ import io.weir.cli.render.TextFormat;
 import io.weir.cli.render.TopFrame;
 import io.weir.cli.render.TopRow;
 import io.weir.cli.render.TrafficCounters;
+import io.weir.model.Interrupts;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -51,11 +52,8 @@ final class TopCommand extends NodeCommand {
     private boolean reversed;
     private Optional<String> backup = Optional.empty();
 
-    private record Sample(TrafficCounters traffic, List<TargetRow> targets) {
-        TopFrame since(Sample before) {
-            return TopFrame.between(targets, before.traffic, traffic);
-        }
-    }
+    /** The latest counters, from which the next frame's rates are computed. */
+    private TrafficCounters counters = TrafficCounters.NONE;
 
     @Override
     void validateOptions() {
@@ -72,45 +70,36 @@ final class TopCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        Sample first = sample(node, false);
-        Optional<Terminal> terminal = isJson() ? Optional.empty() : Terminal.open();
-        try {
-            if (terminal.isPresent()) {
-                try (Terminal page = terminal.get()) {
-                    draw(node, first, page);
-                }
-            } else {
-                print(node, first);
-            }
-            return ExitCode.DONE;
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            return ExitCode.FAILED;
+        counters = readCounters(node);
+        try (Terminal terminal = isJson() ? null : Terminal.open().orElse(null)) {
+            Interrupts.Wait showPages = terminal == null ? () -> print(node) : () -> draw(node, terminal);
+            return Interrupts.await(showPages) ? ExitCode.DONE : ExitCode.FAILED;
         }
     }
 
-    /**
-     * @param withTargets whether to fetch the targets' health too. The first sample does not need it, because that
-     *     sample only provides the starting counts
-     */
-    private Sample sample(NodeClient node, boolean withTargets) {
+    /** Also updates the note that the node is a VRRP backup. */
+    private TrafficCounters readCounters(NodeClient node) {
         Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
-        Supplier<List<TargetRow>> targets = withTargets ? node.getAsync("health", TargetRow::parse) : List::of;
         backup = NodeStatus.backupNote(node);
-        return new Sample(traffic.get(), targets.get());
+        return traffic.get();
+    }
+
+    private TopFrame nextFrame(NodeClient node) {
+        Supplier<List<TargetRow>> targets = node.getAsync("health", TargetRow::parse);
+        TrafficCounters now = readCounters(node);
+        TopFrame frame = TopFrame.between(targets.get(), counters, now);
+        counters = now;
+        return frame;
     }
 
     private Duration interval() {
         return Duration.ofNanos((long) (interval * 1e9));
     }
 
-    private void print(NodeClient node, Sample first) throws InterruptedException {
-        Sample before = first;
+    private void print(NodeClient node) throws InterruptedException {
         for (int page = 0; page < (pages == null ? 1 : pages) && !out().checkError(); page++) {
             Thread.sleep(interval());
-            Sample now = sample(node, true);
-            TopFrame frame = now.since(before);
-            before = now;
+            TopFrame frame = nextFrame(node);
             if (isJson()) {
                 out().println(CliJson.line(frame.sorted(order, reversed)));
             } else {
@@ -120,20 +109,18 @@ final class TopCommand extends NodeCommand {
     }
 
     private String head(NodeClient node) {
-        return backup.orElse("weir at " + node.address() + ", by " + sort + (reversed ? ", reversed" : ""));
+        return backup.orElse(
+                "weir at " + node.address() + ", by " + TextFormat.word(order) + (reversed ? ", reversed" : ""));
     }
 
-    private void draw(NodeClient node, Sample first, Terminal terminal) throws InterruptedException {
-        Sample before = first;
+    private void draw(NodeClient node, Terminal terminal) throws InterruptedException {
         TopFrame frame =
-                TopFrame.between(node.getAsync("health", TargetRow::parse).get(), first.traffic(), first.traffic());
+                TopFrame.between(node.getAsync("health", TargetRow::parse).get(), counters, counters);
         String error = "";
         for (int page = 0; page <= (pages == null ? UNLIMITED - 1 : pages); page++) {
             if (page > 0) {
                 try {
-                    Sample now = sample(node, true);
-                    frame = now.since(before);
-                    before = now;
+                    frame = nextFrame(node);
                     error = "";
                 } catch (CommandFailure failed) { // not fatal, because the node may be restarting
                     error = String.valueOf(failed.getMessage());
@@ -145,11 +132,7 @@ final class TopCommand extends NodeCommand {
         }
     }
 
-    /**
-     * Displays the frame and handles key presses until the next refresh is due.
-     *
-     * @return false if the user quits
-     */
+    /** Displays the frame and handles key presses until the next refresh is due. Returns false if the user quits. */
     private boolean showUntilNext(NodeClient node, TopFrame frame, String error, Terminal terminal)
             throws InterruptedException {
         long next = System.nanoTime() + interval().toNanos();
@@ -158,10 +141,7 @@ final class TopCommand extends NodeCommand {
             String head = error.isEmpty() ? head(node) + "; n a b p t sort, r reverses, q quits" : error;
             terminal.draw(frame.lines(head, order, reversed, size.columns(), size.rows()));
             long left = next - System.nanoTime();
-            if (left <= 0) {
-                return true;
-            }
-            Optional<Integer> key = terminal.key(Duration.ofNanos(left));
+            Optional<Integer> key = left <= 0 ? Optional.empty() : terminal.key(Duration.ofNanos(left));
             if (key.isEmpty()) {
                 return true;
             }
@@ -174,13 +154,11 @@ final class TopCommand extends NodeCommand {
 
     private void handleKey(char key) {
         reversed ^= key == 'r';
-        Arrays.stream(TopRow.Order.values())
-                .filter(one -> one.key() == key)
-                .findFirst()
-                .ifPresent(chosen -> {
-                    order = chosen;
-                    sort = TextFormat.word(chosen);
-                    reversed = false;
-                });
+        for (TopRow.Order chosen : TopRow.Order.values()) {
+            if (chosen.key() == key) {
+                order = chosen;
+                reversed = false;
+            }
+        }
     }
 }

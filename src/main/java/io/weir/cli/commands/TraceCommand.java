@@ -13,6 +13,7 @@ import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
+import io.weir.cli.client.QueryString;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.PcapFile;
 import io.weir.dataplane.abi.Reason;
@@ -24,7 +25,6 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Base64;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -55,12 +55,9 @@ final class TraceCommand extends NodeCommand {
             description = "Only packets of this target, given with or without its port")
     private @Nullable String target;
 
-    @Option(
-            names = "--pcap",
-            paramLabel = "FILE",
-            description =
-                    "Also write the first 256 bytes of each packet, before and after, to a file for Wireshark, with the "
-                            + "verdict as a comment; - writes to stdout instead of the text")
+    @Option(names = "--pcap", paramLabel = "FILE", description = """
+            Also write the first 256 bytes of each packet, before and after, to a file for Wireshark, with the \
+            verdict as a comment; - writes to stdout instead of the text""")
     private @Nullable Path pcap;
 
     @Option(names = "-n", paramLabel = "N", description = "Exit after this many packets")
@@ -78,19 +75,11 @@ final class TraceCommand extends NodeCommand {
     @Override
     int call(NodeClient node) {
         NodeStatus.backupNote(node).ifPresent(this::note);
-        String path = NodeClient.path(
-                "trace",
-                Map.of(
-                        "client",
-                        Optional.ofNullable(client),
-                        "proxy",
-                        Optional.ofNullable(proxy),
-                        "target",
-                        Optional.ofNullable(target)));
+        QueryString query =
+                QueryString.of("client", client).with("proxy", proxy).with("target", target);
         try {
-            if (!node.stream(path, this::handle)) {
-                throw new CommandFailure(
-                        ExitCode.UNREACHABLE,
+            if (!node.stream("trace" + query.text(), this::handle)) {
+                throw CommandFailure.unreachable(
                         "the node has ended the trace: it is stopping, its keys have changed, the proxy was removed, or this reader has stalled; start it again");
             }
         } finally {
@@ -102,8 +91,7 @@ final class TraceCommand extends NodeCommand {
     /** Handles one event, and returns whether to continue. */
     private boolean handle(JsonNode event) {
         try {
-            // Open the pcap file only after the node has accepted this trace. Otherwise we could truncate a file that
-            // another running trace is writing.
+            // Open the file only after the node has accepted, or we could truncate the file of a running trace.
             if (pcap != null && file.isEmpty()) {
                 file = Optional.of(new PcapFile(isPiped() ? Path.of("/dev/stdout") : pcap));
             }
@@ -112,10 +100,8 @@ final class TraceCommand extends NodeCommand {
             if (isPiped() && file.isPresent()) {
                 return false;
             }
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "--pcap: cannot write " + pcap + "; choose a writable directory with free space",
-                    failed);
+            throw CommandFailure.failed(
+                    "--pcap: cannot write " + pcap + "; choose a writable directory with free space", failed);
         }
     }
 
@@ -128,11 +114,8 @@ final class TraceCommand extends NodeCommand {
         if (skipped.isPresent()) {
             long now = skipped.get();
             if (now > omitted) {
-                note(
-                        omitted < 0
-                                ? "tracing; Ctrl-C ends it"
-                                : Plural.of(now - omitted, "packet was", "packets were")
-                                        + " left out; narrow the filter");
+                String packets = Plural.of(now - omitted, "packet was", "packets were");
+                note(omitted < 0 ? "tracing; Ctrl-C ends it" : packets + " left out; narrow the filter");
             }
             omitted = now;
             return true;
@@ -166,13 +149,9 @@ final class TraceCommand extends NodeCommand {
             out = "to " + packet.target().orElse("-");
         }
         String time = CLOCK.format(Instant.parse(packet.time()).atZone(ZoneId.systemDefault()));
-        return String.join(
-                        " ",
-                        time,
-                        packet.interfaceName(),
-                        packet.hook(),
-                        packet.proxy().orElse("-"),
-                        in) + (out.isEmpty() || out.equals(in) ? "" : " => " + out) + " " + verdict;
+        String proxy = packet.proxy().orElse("-");
+        String change = out.isEmpty() || out.equals(in) ? in : in + " => " + out;
+        return String.join(" ", time, packet.interfaceName(), packet.hook(), proxy, change, verdict);
     }
 
     private static void write(PcapFile file, PacketView packet, FrameView frame, boolean inbound, String verdict)

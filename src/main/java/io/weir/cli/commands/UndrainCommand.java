@@ -2,8 +2,7 @@ package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.client.NodeClient;
-import java.util.Map;
-import java.util.Optional;
+import io.weir.cli.client.QueryString;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,7 +30,8 @@ final class UndrainCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        String path = NodeClient.path(NodeClient.path("drains", target), Map.of("proxy", Optional.ofNullable(proxy)));
+        String path = NodeClient.path("drains", target)
+                + QueryString.of("proxy", proxy).text();
         JsonNode done = ifNeeded
                 ? node.callUnless("not-now", "DELETE", path).orElseGet(() -> unchanged(target + " is not drained"))
                 : node.delete(path);

@@ -26,12 +26,7 @@ final class UsageProblem {
         }
     }
 
-    /**
-     * Describes the error. If the command line has both a missing argument and an unknown option, describes the unknown
-     * option.
-     *
-     * @param otherErrors the other errors in the command line
-     */
+    /** Describes the error. An unknown option among the other errors takes precedence over a missing argument. */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         return switch (exception) {
             case UnmatchedArgumentException unmatched
@@ -62,16 +57,13 @@ final class UsageProblem {
     private static String unknown(UnmatchedArgumentException exception) {
         CommandLine command = exception.getCommandLine();
         String word = exception.getUnmatched().getFirst();
-        if (word.startsWith("-")) {
-            return unknownOption(word.replaceFirst("=.*", ""), exception.getSuggestions(), command);
+        if (!word.startsWith("-")) {
+            return command.getParent() == null
+                    ? unknownCommand(word, exception.getSuggestions())
+                    : surplusArgument(word, command.getCommandSpec());
         }
-        return command.getParent() == null
-                ? unknownCommand(word, exception.getSuggestions())
-                : surplusArgument(word, command.getCommandSpec());
-    }
-
-    /** @param option only the option's name; its value is left out because it could be a secret */
-    private static String unknownOption(String option, List<String> suggestions, CommandLine command) {
+        List<String> suggestions = exception.getSuggestions();
+        String option = word.replaceFirst("=.*", ""); // the option's value could be a secret
         return "unknown option '" + option + "': "
                 + (suggestions.isEmpty() ? "" : "did you mean '" + suggestions.getFirst() + "'? ")
                 + "see '" + name(command) + " --help'";

@@ -16,7 +16,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
@@ -41,7 +40,6 @@ public final class Demo implements AutoCloseable {
     private static final Map<String, Integer> WEIGHTS = Map.of("web-1", 50, "web-2", 30, "web-3", 20);
 
     private final PrintStream out;
-    private final List<DemoProcess> servers = new ArrayList<>();
     private final CountDownLatch removed = new CountDownLatch(1);
     private final long start = System.nanoTime();
     private final LockFile.Held lock = acquire(LOCK);
@@ -58,22 +56,15 @@ public final class Demo implements AutoCloseable {
         }
     }
 
-    /**
-     * Allows only one demo at a time, because all demos use the same namespaces and BPF pin paths. Throws {@link
-     * DemoFailure} if another demo is running, or the lock file is unusable.
-     */
+    /** Allows only one demo at a time, because all demos use the same namespaces and BPF pin paths. */
     static LockFile.Held acquire(LockFile file) {
         try {
-            Optional<LockFile.Held> lock = file.tryLock(0);
-            if (lock.isPresent()) {
-                return lock.get();
-            }
-        } catch (OverlappingFileLockException here) {
-            // Another demo in this process holds the lock. The exception below reports that.
+            return file.tryLock(0).orElseThrow(OverlappingFileLockException::new);
+        } catch (OverlappingFileLockException held) { // by another process, or by this one
+            throw new DemoFailure("another demo is running: wait until it ends");
         } catch (IOException e) {
             throw new DemoFailure("cannot lock out other demos: " + e.getMessage(), e);
         }
-        throw new DemoFailure("another demo is running: wait until it ends");
     }
 
     private void release() {
@@ -93,42 +84,38 @@ public final class Demo implements AutoCloseable {
         DemoProcess weir = startWeir();
         printPassed("weir forwards, in its own process (" + weir.pid() + "); the packets stay in the kernel");
         distribute();
-        DemoProcess balancer = restartWeir(weir);
-        stopWeir(balancer);
-        out.println("");
+        stopWeir(restartWeir(weir));
+        out.println();
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
         out.println("All checks passed in " + seconds + " s; everything is removed.");
     }
 
     private void introduce() {
-        out.println(
-                "Weir's demo: a client, a load balancer and three servers on one switch, each in a network namespace.");
-        out.println("");
-        out.println("  client          load balancer         web-1         web-2         web-3");
-        out.println("  192.0.2.10      192.0.2.80:80         192.0.2.21    192.0.2.22    192.0.2.23");
-        out.println("  2001:db8::10    [2001:db8::80]:80     weight 50     weight 30     weight 20");
-        out.println("  ─────┴───────────────┴─────────────────────┴─────────────┴─────────────┴─────");
-        out.println("");
+        out.println("""
+                Weir's demo: a client, a load balancer and three servers on one switch, each in a network namespace.
+
+                  client          load balancer         web-1         web-2         web-3
+                  192.0.2.10      192.0.2.80:80         192.0.2.21    192.0.2.22    192.0.2.23
+                  2001:db8::10    [2001:db8::80]:80     weight 50     weight 30     weight 20
+                  ─────┴───────────────┴─────────────────────┴─────────────┴─────────────┴─────
+                """);
     }
 
     private void setUp() {
         removeNetwork(); // a killed demo may have left its network behind
         DemoNetwork.build();
+        List<DemoProcess> servers = new ArrayList<>();
         for (int number = 1; number <= DemoNetwork.SERVERS; number++) {
             servers.add(DemoProcess.start(
                     DemoNetwork.server(number),
-                    List.of("demo-server", "--name", "web-" + number, "--port", String.valueOf(SERVER_PORT))));
+                    List.of("demo-server", "--name=web-" + number, "--port=" + SERVER_PORT)));
         }
         servers.forEach(server -> server.await(DemoServer.READY::equals));
         printPassed("three servers that answer HTTP and UDP, and know nothing of a load balancer");
+        String web = proxy("web", DemoNetwork.VIP_V4, DemoNetwork::serverV4);
+        String web6 = proxy("web6", DemoNetwork.VIP_V6, DemoNetwork::serverV6);
         try {
-            Files.writeString(
-                    config,
-                    "{:proxies [%s %s] :settings {:pin-path \"%s\"}}"
-                            .formatted(
-                                    proxy("web", DemoNetwork.VIP_V4, DemoNetwork::serverV4),
-                                    proxy("web6", DemoNetwork.VIP_V6, DemoNetwork::serverV6),
-                                    PINS));
+            Files.writeString(config, "{:proxies [%s %s] :settings {:pin-path \"%s\"}}".formatted(web, web6, PINS));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -153,20 +140,18 @@ public final class Demo implements AutoCloseable {
     }
 
     private void distribute() {
-        out.println("");
+        out.println();
         show(CONNECTIONS + " new connections each, %", ServerShares.headings(WEIGHTS));
         show("the weights", new ServerShares(WEIGHTS, WEIGHTS).shares());
         for (String protocol : List.of("http", "udp")) {
             for (String vip : List.of(DemoNetwork.VIP_V4, DemoNetwork.VIP_V6)) {
-                ServerShares distribution = connections(protocol, vip, CONNECTIONS);
-                show(
-                        (protocol.equals("http") ? "TCP" : "UDP")
-                                + (vip.equals(DemoNetwork.VIP_V4) ? " over IPv4" : " over IPv6"),
-                        distribution.shares());
+                ServerShares distribution = answers(client(protocol, vip, "--count=" + CONNECTIONS), CONNECTIONS);
+                String family = vip.equals(DemoNetwork.VIP_V4) ? "IPv4" : "IPv6";
+                show((protocol.equals("http") ? "TCP" : "UDP") + " over " + family, distribution.shares());
                 expect(distribution.followsWeights(), "the distribution does not follow the weights");
             }
         }
-        out.println("");
+        out.println();
         printPassed("every connection was answered, in the proportion of the weights");
         expect(!DemoNetwork.forwards(), "the load balancer forwards packets that are not addressed to it");
         printPassed(
@@ -175,7 +160,7 @@ public final class Demo implements AutoCloseable {
 
     /** Kills weir during a download, and starts it again during another one. */
     private DemoProcess restartWeir(DemoProcess weir) {
-        out.println("");
+        out.println();
         DemoProcess first = startDownload(DemoNetwork.VIP_V4, SHORT_DOWNLOAD);
         String percent = first.await(line -> percent(line) >= 25);
         weir.kill();
@@ -201,13 +186,12 @@ public final class Demo implements AutoCloseable {
     }
 
     private void stopWeir(DemoProcess weir) {
-        out.println("");
+        out.println();
         weir.close();
         checkAnswers("stopped by SIGTERM, the data path keeps forwarding");
         detach();
         expect(!Files.exists(PINS), "weir detach left " + PINS);
-        List<String> answers =
-                client("http", DemoNetwork.VIP_V4, "--count", "10").finish();
+        List<String> answers = client("http", DemoNetwork.VIP_V4, "--count=10").finish();
         expect(
                 answers.equals(List.of(DemoClient.REFUSED + " 10")),
                 "the VIP still responds after weir detach: " + answers);
@@ -215,29 +199,18 @@ public final class Demo implements AutoCloseable {
     }
 
     private void checkAnswers(String sentence) {
-        List<String> lines = client("all", DemoNetwork.VIP_V4 + "," + DemoNetwork.VIP_V6, "--count", "50")
-                .finish();
-        int total = ServerShares.parse(lines, WEIGHTS).total();
-        expect(total == 4 * 50, "only " + total + " of " + 4 * 50 + " were answered");
+        answers(client("all", DemoNetwork.VIP_V4 + "," + DemoNetwork.VIP_V6, "--count=50"), 4 * 50);
         printPassed(sentence);
     }
 
-    private ServerShares connections(String protocol, String vip, int count) {
-        List<String> lines =
-                client(protocol, vip, "--count", String.valueOf(count)).finish();
-        ServerShares distribution = ServerShares.parse(lines, WEIGHTS);
+    private static ServerShares answers(DemoProcess client, int count) {
+        ServerShares distribution = ServerShares.parse(client.finish(), WEIGHTS);
         expect(distribution.total() == count, "only " + distribution.total() + " of " + count + " were answered");
         return distribution;
     }
 
     private DemoProcess startDownload(String vip, long bytes) {
-        return client(
-                "download",
-                vip,
-                "--bytes",
-                String.valueOf(bytes),
-                "--bytes-per-second",
-                String.valueOf(BYTES_PER_SECOND));
+        return client("download", vip, "--bytes=" + bytes, "--bytes-per-second=" + BYTES_PER_SECOND);
     }
 
     /** Parses a download's progress line. Returns 0 for any other line, such as an error message. */
@@ -265,10 +238,7 @@ public final class Demo implements AutoCloseable {
         out.println("✓ " + sentence);
     }
 
-    /**
-     * Handles Ctrl-C: interrupts the demo's thread, and waits until it has cleaned up. Cleaning up here instead would
-     * race with the demo's thread, which could still be creating resources.
-     */
+    /** Handles Ctrl-C. The demo's thread must do the cleanup, because it could still be creating resources. */
     private void interrupt(Thread mainThread) {
         if (removed.getCount() > 0) {
             mainThread.interrupt();

@@ -12,7 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,10 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The client of the demo. It prints its results to stdout, one line each: {@code NAME COUNT}, or the progress of a
- * download.
- */
+/** The client of the demo. Each line of its output is {@code NAME COUNT}, or the progress of a download. */
 public final class DemoClient {
 
     /** The number of parallel connections. It is small enough for a host with two cores. */
@@ -72,7 +69,7 @@ public final class DemoClient {
                     client.http(count);
                 }
                 if (mode.matches("udp|all")) {
-                    client.udp(count);
+                    countAnswers(count, client::datagram);
                 }
                 if (mode.equals("download")) {
                     client.download(bytes, bytesPerSecond);
@@ -88,22 +85,15 @@ public final class DemoClient {
 
     /** Makes TCP connections with one request each, and prints the number of answers from each server. */
     void http(int connections) throws IOException, InterruptedException {
-        printCounts(repeat(connections, this::request));
-    }
-
-    /** Sends UDP datagrams, each from its own socket, and prints the number of answers from each server. */
-    void udp(int datagrams) throws IOException, InterruptedException {
-        printCounts(repeat(datagrams, this::datagram));
+        countAnswers(connections, this::request);
     }
 
     /** Runs a download and prints the progress in percent. Fails if the content is wrong. */
     void download(long bytes, long bytesPerSecond) throws IOException {
         CRC32C checksum = new CRC32C();
         long received = 0;
-        try (Socket socket = connect()) {
-            send(socket, "/download/" + bytes + "/" + bytesPerSecond);
-            InputStream in = new BufferedInputStream(socket.getInputStream());
-            skipHead(in);
+        try (Socket socket = new Socket()) {
+            InputStream in = get(socket, "/download/" + bytes + "/" + bytesPerSecond);
             byte[] buffer = new byte[Payload.CHUNK_BYTES];
             long percent = 0;
             for (int count = in.read(buffer); count > 0; count = in.read(buffer)) {
@@ -122,12 +112,8 @@ public final class DemoClient {
     }
 
     private String request() throws IOException {
-        try (Socket socket = connect()) {
-            send(socket, "/");
-            InputStream in = new BufferedInputStream(socket.getInputStream());
-            skipHead(in);
-            String answer = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
-            return serverName(answer);
+        try (Socket socket = new Socket()) {
+            return serverName(new String(get(socket, "/").readAllBytes(), StandardCharsets.US_ASCII));
         } catch (ConnectException e) {
             return REFUSED;
         }
@@ -143,8 +129,7 @@ public final class DemoClient {
                 DatagramPacket answer = new DatagramPacket(buffer, buffer.length);
                 try {
                     socket.receive(answer);
-                    String text = new String(buffer, 0, answer.getLength(), StandardCharsets.US_ASCII);
-                    return serverName(text);
+                    return serverName(new String(buffer, 0, answer.getLength(), StandardCharsets.US_ASCII));
                 } catch (SocketTimeoutException lost) {
                     if (attempt == UDP_TRIES) {
                         throw new IOException("no reply to " + UDP_TRIES + " datagrams", lost);
@@ -154,10 +139,7 @@ public final class DemoClient {
         }
     }
 
-    /**
-     * Returns the name of the server that answered. The demo uses full NAT, which replaces the client's address with
-     * the VIP. So this method fails if the server saw any other source address.
-     */
+    /** Returns the name of the server that answered. With full NAT, the server must have seen the VIP as the source. */
     private String serverName(String answer) throws IOException {
         String[] parts = answer.strip().split(" ");
         String vip = server.getAddress().getHostAddress();
@@ -167,53 +149,36 @@ public final class DemoClient {
         return parts[0];
     }
 
-    private Socket connect() throws IOException {
-        Socket socket = new Socket();
-        try {
-            socket.connect(server, TIMEOUT_MS);
-            socket.setSoTimeout(TIMEOUT_MS);
-            return socket;
-        } catch (IOException e) {
-            socket.close();
-            throw e;
-        }
-    }
-
-    private static void send(Socket socket, String path) throws IOException {
+    /** Connects, sends an HTTP request, and returns the body of the response. */
+    private InputStream get(Socket socket, String path) throws IOException {
+        socket.connect(server, TIMEOUT_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         String request = "GET " + path + " HTTP/1.1\r\nHost: demo\r\n\r\n";
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-    }
-
-    private static void skipHead(InputStream in) throws IOException {
-        int ends = 0;
-        while (ends < 2) {
+        InputStream in = new BufferedInputStream(socket.getInputStream());
+        int lineEnds = 0;
+        while (lineEnds < 2) {
             int next = in.read();
             if (next < 0) {
                 throw new IOException("the server closed the connection without a response");
             }
-            ends = next == '\n' ? ends + 1 : next == '\r' ? ends : 0;
+            if (next != '\r') {
+                lineEnds = next == '\n' ? lineEnds + 1 : 0;
+            }
         }
+        return in;
     }
 
-    private static Map<String, Integer> repeat(int times, Callable<String> once)
-            throws IOException, InterruptedException {
+    private static void countAnswers(int times, Callable<String> once) throws IOException, InterruptedException {
         Map<String, Integer> counts = new TreeMap<>();
         try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {
-            List<Future<String>> answers = new ArrayList<>();
-            for (int i = 0; i < times; i++) {
-                answers.add(threads.submit(once));
-            }
-            for (Future<String> answer : answers) {
+            for (Future<String> answer : threads.invokeAll(Collections.nCopies(times, once))) {
                 counts.merge(answer.get(), 1, Integer::sum);
             }
         } catch (ExecutionException e) {
-            Throwable why = e.getCause();
-            throw new IOException(why == null ? "a connection failed" : String.valueOf(why.getMessage()), e);
+            Throwable cause = e.getCause();
+            throw new IOException(cause == null ? "a connection failed" : String.valueOf(cause.getMessage()), e);
         }
-        return counts;
-    }
-
-    private static void printCounts(Map<String, Integer> counts) {
         counts.forEach((name, count) -> System.out.println(name + " " + count));
     }
 }

@@ -1,8 +1,7 @@
 package io.weir.cli.demo;
 
+import io.weir.cli.ProcessOutput;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 
 /** The network namespaces of the demo. Each host has one interface on a common bridge. There is no router. */
@@ -11,11 +10,10 @@ final class DemoNetwork {
     static final String CLIENT = "weir-demo-client";
     static final String BALANCER = "weir-demo-lb";
     private static final String SWITCH = "weir-demo-switch";
-    static final String CLIENT_V4 = "192.0.2.10";
-    static final String CLIENT_V6 = "2001:db8::10";
     static final String VIP_V4 = "192.0.2.80";
     static final String VIP_V6 = "2001:db8::80";
     static final int SERVERS = 3;
+    private static final List<String> NAMESPACES = List.of(SWITCH, CLIENT, BALANCER, server(1), server(2), server(3));
 
     private DemoNetwork() {}
 
@@ -32,10 +30,10 @@ final class DemoNetwork {
     }
 
     static void build() {
-        namespaces().forEach(name -> run("ip", "netns", "add", name));
-        namespaces().forEach(name -> run("ip", "-n", name, "link", "set", "lo", "up"));
+        NAMESPACES.forEach(name -> run("ip", "netns", "add", name));
+        NAMESPACES.forEach(name -> run("ip", "-n", name, "link", "set", "lo", "up"));
         run("ip", "-n", SWITCH, "link", "add", "lan", "up", "type", "bridge", "mcast_snooping", "0");
-        connect(CLIENT, CLIENT_V4, CLIENT_V6);
+        connect(CLIENT, "192.0.2.10", "2001:db8::10");
         connect(BALANCER, "192.0.2.1", "2001:db8::1");
         address(BALANCER, VIP_V4 + "/32", VIP_V6 + "/128");
         for (int number = 1; number <= SERVERS; number++) {
@@ -74,19 +72,11 @@ final class DemoNetwork {
                 .lines()
                 .map(line -> line.split(" ")[0])
                 .toList();
-        return namespaces().stream().filter(all::contains).toList();
-    }
-
-    private static List<String> namespaces() {
-        List<String> names = new ArrayList<>(List.of(SWITCH, CLIENT, BALANCER));
-        for (int number = 1; number <= SERVERS; number++) {
-            names.add(server(number));
-        }
-        return names;
+        return NAMESPACES.stream().filter(all::contains).toList();
     }
 
     private static void connect(String namespace, String v4, String v6) {
-        String port = "port-" + namespaces().indexOf(namespace);
+        String port = "port-" + NAMESPACES.indexOf(namespace);
         run("ip", "-n", SWITCH, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", namespace);
         run("ip", "-n", SWITCH, "link", "set", port, "master", "lan", "up");
         run("ip", "-n", namespace, "link", "set", "eth0", "up");
@@ -102,14 +92,11 @@ final class DemoNetwork {
     private static String run(String... command) {
         String line = String.join(" ", command);
         try {
-            Process process =
-                    new ProcessBuilder(command).redirectErrorStream(true).start();
-            process.getOutputStream().close();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            if (process.onExit().join().exitValue() != 0) {
-                throw new DemoFailure("'" + line + "' failed: " + output.strip().replace('\n', ' '));
+            ProcessOutput output = ProcessOutput.of(new ProcessBuilder(command).redirectErrorStream(true));
+            if (!output.succeeded()) {
+                throw new DemoFailure("'" + line + "' failed: " + output.text().replace('\n', ' '));
             }
-            return output;
+            return output.text();
         } catch (IOException e) {
             throw new DemoFailure("cannot run '" + line + "': install the packages iproute2 and util-linux", e);
         }

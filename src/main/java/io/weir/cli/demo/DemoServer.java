@@ -98,14 +98,11 @@ public final class DemoServer implements Callable<Integer> {
         byte[] chunk = new byte[Payload.CHUNK_BYTES];
         long start = System.nanoTime();
         for (long sent = 0; sent < bytes; sent += chunk.length) {
-            pace(start, Duration.ofNanos(sent * 1_000_000_000L / bytesPerSecond));
+            Duration due = Duration.ofNanos(sent * 1_000_000_000L / bytesPerSecond);
+            Interrupts.await(() -> Thread.sleep(due.minusNanos(System.nanoTime() - start))); // no wait if overdue
             payload.next(chunk);
             out.write(chunk);
         }
-    }
-
-    private static void pace(long start, Duration due) {
-        Interrupts.await(() -> Thread.sleep(due.minusNanos(System.nanoTime() - start))); // returns at once if overdue
     }
 
     private byte[] greeting(InetSocketAddress client) {

@@ -3,10 +3,7 @@ package io.weir.cli.demo;
 import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 
-/**
- * The content of a download. Client and server generate the same bytes, so the checksum shows any lost, repeated or
- * changed byte.
- */
+/** The content of a download. Client and server generate the same bytes, so the checksum shows any damage. */
 final class Payload {
 
     static final int CHUNK_BYTES = 64 * 1024;

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The number of connections that each server answered, with the expected weights.
@@ -40,9 +41,7 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
 
     /** The server names as column headings for {@link #shares}. */
     static String headings(Map<String, Integer> weights) {
-        StringBuilder text = new StringBuilder();
-        new TreeMap<>(weights).keySet().forEach(name -> text.append(String.format("%8s", name)));
-        return text.toString();
+        return weights.keySet().stream().sorted().map("%8s"::formatted).collect(Collectors.joining());
     }
 
     int total() {
@@ -51,13 +50,12 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
 
     /** Pearson's chi-squared statistic: the sum of (observed - expected)² / expected. */
     double statistic() {
-        return weights.entrySet().stream()
-                .mapToDouble(weight -> {
-                    double expected = total() * weight.getValue() / 100.0;
-                    double difference = counts.getOrDefault(weight.getKey(), 0) - expected;
-                    return difference * difference / expected;
-                })
-                .sum();
+        double sum = 0;
+        for (Map.Entry<String, Integer> weight : weights.entrySet()) {
+            double expected = total() * weight.getValue() / 100.0;
+            sum += Math.pow(counts.getOrDefault(weight.getKey(), 0) - expected, 2) / expected;
+        }
+        return sum;
     }
 
     boolean followsWeights() {

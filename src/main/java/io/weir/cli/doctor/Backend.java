@@ -7,16 +7,17 @@ import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
+import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Target;
 import io.weir.node.host.Finding;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -32,13 +33,11 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
 
     /** Returns the targets that are configured by IP address, without duplicates. */
     static List<Backend> of(Desired desired) {
-        return ofEachProxy(desired)
-                .collect(Collectors.toMap(
-                        Backend::endpoint, backend -> backend, (first, again) -> first.hasTcp() ? first : again))
-                .values()
-                .stream()
-                .sorted(Comparator.comparing(Backend::endpoint))
-                .toList();
+        Map<Endpoint, Backend> backends = new TreeMap<>();
+        for (Backend backend : ofEachProxy(desired).toList()) {
+            backends.merge(backend.endpoint, backend, (first, again) -> first.hasTcp() ? first : again);
+        }
+        return List.copyOf(backends.values());
     }
 
     /** Returns the targets that are configured by IP address. A target that is configured twice is returned twice. */
@@ -57,14 +56,15 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
                 new Backend(endpoint, endpoint.orPort(check.port().orElse(port)), endpoint.orPort(port), proxy));
     }
 
+    IpAddress address() {
+        return endpoint.address();
+    }
+
     boolean hasTcp() {
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /**
-     * Returns a problem if this backend's MAC address is unresolved. The caller must have sent the backend a packet, so
-     * that the kernel has tried to resolve the address.
-     */
+    /** Reports an unresolved MAC address. Send the backend a packet first, so that the kernel tries to resolve it. */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

@@ -74,8 +74,8 @@ public final class BackendChecks {
 
     /** Checks that the reachable NAT-mode backends route their replies through this host. Needs CAP_NET_RAW. */
     public List<Finding> routesBack(Vrrp vrrp) {
-        return new RouteChecks(
-                        network, vrrp, desired.settings().control().cluster().enabled(), unreachable::add)
+        boolean hasPeers = desired.settings().control().cluster().enabled();
+        return new RouteChecks(network, network.addresses(), vrrp, hasPeers, unreachable::add)
                 .examine(reached.stream()
                         .filter(backend -> backend.proxy().option(ProxyOption.MODE) == Mode.NAT)
                         .toList());
@@ -93,7 +93,7 @@ public final class BackendChecks {
     private Optional<Finding> test(Backend backend) {
         try (RoutingTable routes = new RoutingTable()) {
             if (network.interfaceTo(backend.endpoint()).isEmpty()
-                    && !routes.isOwn(backend.endpoint().address().bytes())) {
+                    && !routes.isOwn(backend.address().bytes())) {
                 unreachable.add(backend.endpoint());
                 return Optional.of(
                         problem("there is no route to " + backend + ": correct its address, or add a route"));
@@ -113,10 +113,7 @@ public final class BackendChecks {
                 .or(() -> Optional.of(good(backend + " accepts connections")).filter(_ -> connects));
     }
 
-    /**
-     * Reports each direct server return (DSR) backend that answers ARP requests for the VIP. Clients that get such an
-     * answer bypass Weir. Needs CAP_NET_RAW.
-     */
+    /** Reports each direct server return backend that answers ARP requests for the VIP. Needs CAP_NET_RAW. */
     public List<Finding> arpForVips() {
         Map<List<Object>, Set<Long>> known = new HashMap<>();
         List<Finding> findings = new ArrayList<>();
@@ -125,7 +122,7 @@ public final class BackendChecks {
                     .listen()
                     .address()
                     .filter(address -> address.family() == IpAddress.Family.V4
-                            && backend.endpoint().address().family() == IpAddress.Family.V4
+                            && backend.address().family() == IpAddress.Family.V4
                             && backend.proxy().directReturn().isPresent());
             Optional<String> link = network.interfaceTo(backend.endpoint());
             if (vip.isEmpty() || link.isEmpty()) {
@@ -133,10 +130,8 @@ public final class BackendChecks {
             }
             Function<IpAddress, Set<Long>> owners =
                     address -> known.computeIfAbsent(List.of(link.get(), address), _ -> probe(link.get(), address));
-            if (!owners.apply(vip.get()).isEmpty()
-                    && !Collections.disjoint(
-                            owners.apply(vip.get()),
-                            owners.apply(backend.endpoint().address()))) {
+            Set<Long> vipOwners = owners.apply(vip.get());
+            if (!vipOwners.isEmpty() && !Collections.disjoint(vipOwners, owners.apply(backend.address()))) {
                 findings.add(problem(backend + " answers ARP for the VIP " + vip.get()
                         + ", so clients may bypass the load balancer: set net.ipv4.conf.all.arp_ignore=1 there, as 'weir backend "
                         + backend.proxy().name() + "' does"));
@@ -145,10 +140,7 @@ public final class BackendChecks {
         return findings;
     }
 
-    /**
-     * Returns the MAC addresses of other hosts that claim an address. Sends an ARP probe, which has no sender address
-     * and so changes no ARP cache (RFC 5227).
-     */
+    /** Returns the MAC addresses of other hosts that claim an address. An ARP probe changes no cache (RFC 5227). */
     private static Set<Long> probe(String link, IpAddress address) {
         Set<Long> macs = new HashSet<>();
         try (PacketTap tap =
@@ -160,13 +152,10 @@ public final class BackendChecks {
             ByteBuffer request = ByteBuffer.allocate(28)
                     .putInt(0x0001_0800)
                     .putShort((short) 0x0604)
-                    .putShort((short) ARP_REQUEST);
-            tap.broadcast(
-                    nic.getIndex(),
-                    ARP,
-                    request.put(nic.getHardwareAddress())
-                            .put(24, address.bytes())
-                            .array());
+                    .putShort((short) ARP_REQUEST)
+                    .put(nic.getHardwareAddress())
+                    .put(24, address.bytes());
+            tap.broadcast(nic.getIndex(), ARP, request.array());
             for (long end = System.nanoTime() + ARP_TIMEOUT.toNanos(); end - System.nanoTime() > 0; ) {
                 tap.next(Duration.ofNanos(end - System.nanoTime()))
                         .ifPresent(answer -> macs.add(answer.head().getLong(SENDER_MAC) >>> 16));

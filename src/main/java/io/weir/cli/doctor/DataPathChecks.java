@@ -44,18 +44,14 @@ public final class DataPathChecks {
     public static List<Finding> examine(Desired desired) {
         Path pinPath = desired.settings().pinPath();
         try (PinnedDataplane pinned = PinnedDataplane.open(pinPath).orElse(null)) {
+            Image image = pinned == null ? null : pinned.read();
+            if (pinned == null || image == null || image.hooks().isEmpty()) {
+                return List.of(problem("no data path is attached: start weir (systemctl start weir); "
+                        + "if it exits again, see 'journalctl -u weir'"));
+            }
             Map<String, XdpMode> modes = new LinkedHashMap<>();
-            List<Finding> findings = new ArrayList<>();
-            if (pinned != null) {
-                Image image = pinned.read();
-                image.hooks().forEach((name, hook) -> modes.put(name, hook.mode()));
-                findings.addAll(unserved(image));
-            }
-            if (pinned == null || modes.isEmpty()) {
-                return List.of(
-                        problem(
-                                "no data path is attached: start weir (systemctl start weir); if it exits again, see 'journalctl -u weir'"));
-            }
+            image.hooks().forEach((name, hook) -> modes.put(name, hook.mode()));
+            List<Finding> findings = new ArrayList<>(unserved(image));
             findings.addAll(interfaces(desired, modes));
             findings.addAll(HostObstacles.of(desired, modes.keySet()));
             findings.addAll(counts(
@@ -95,19 +91,15 @@ public final class DataPathChecks {
 
     private static List<Finding> interfaces(Desired desired, Map<String, XdpMode> modes) {
         List<Finding> findings = new ArrayList<>();
-        desired.proxies().stream()
-                .flatMap(proxy -> proxy.listen().interfaces().stream())
+        HostRequirements.listeningInterfaces(desired)
                 .filter(name -> !modes.containsKey(name))
                 .forEach(name -> findings.add(problem("the data path is not attached to " + name
                         + ": 'weir status' shows why, or 'weir reload' applies a changed configuration")));
         for (NetworkLink link : NetworkLink.all()) {
             XdpMode mode = modes.get(link.name());
             if (mode != null) {
-                findings.add(nic(
-                        link,
-                        mode,
-                        NetworkInterfaces.driver(link.name()),
-                        NetworkInterfaces.mergesSegments(link.name())));
+                Optional<String> driver = NetworkInterfaces.driver(link.name());
+                findings.add(nic(link, mode, driver, NetworkInterfaces.mergesSegments(link.name())));
             } else if (link.name().matches("weir-[0-9a-f]{8}-[0-3]") && !link.isUp()) {
                 findings.add(warning("early fragments or silent clients are not handled while Weir's interface "
                         + link.name() + " is down: ip link set " + link.name() + " up"));

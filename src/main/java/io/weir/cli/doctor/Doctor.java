@@ -10,6 +10,7 @@ import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
 import io.weir.dataplane.host.KernelRequirements;
 import io.weir.linux.Libc;
+import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
@@ -23,10 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/**
- * Checks everything between clients and backends on this host: the kernel, the configuration, the node and its data
- * path, addresses, backends and their return routes, peers and keepalived.
- */
+/** Runs all checks of {@code weir doctor}, which cover everything between clients and backends on this host. */
 public final class Doctor {
 
     private final KernelChecks kernel = new KernelChecks(Path.of("/"));
@@ -44,15 +42,12 @@ public final class Doctor {
     public List<Finding> examine(Path file, Supplier<Configuration> load) {
         check("the kernel", () -> kernel.features(KernelRequirements.ofThisHost()));
         if (!isPrivileged) {
-            findings.add(
-                    warning(
-                            "this user may not inspect the data path, return routes and other users' processes, so these checks are skipped: run it with sudo"));
+            findings.add(warning("this user may not inspect the data path, return routes and other users' processes, "
+                    + "so these checks are skipped: run it with sudo"));
         }
         attempt(
                 "the configuration",
-                () -> configuration(load)
-                        .map(Configuration::desired)
-                        .ifPresent(desired -> examine(file, HostListeners.resolved(desired))));
+                () -> configuration(load).map(HostListeners::resolved).ifPresent(desired -> examine(file, desired)));
         return findings.stream().distinct().toList();
     }
 
@@ -71,13 +66,13 @@ public final class Doctor {
         attempt(what, () -> findings.addAll(part.get()));
     }
 
-    private Optional<Configuration> configuration(Supplier<Configuration> load) {
+    private Optional<Desired> configuration(Supplier<Configuration> load) {
         try {
             Configuration configuration = load.get();
             configuration.requireUsableFiles();
             findings.addAll(Finding.problems(configuration.refusals()));
             findings.addAll(Finding.warnings(configuration.warnings()));
-            return Optional.of(configuration);
+            return Optional.of(configuration.desired());
         } catch (CommandFailure invalid) {
             findings.addAll(Finding.problems(invalid.problems()));
             return Optional.empty();
@@ -117,7 +112,7 @@ public final class Doctor {
             findings.addAll(Finding.problems(
                     RuntimeFile.CONFIG_PROBLEMS.of(desired.settings().pinPath()).lines()));
         }
-        check("the address hook", () -> AddressHookChecks.examine(desired.settings()));
+        check("the address hook", () -> HostRequirements.addressHook(desired.settings()));
         check("backends", backends::answers);
         if (isPrivileged) {
             check("return routes", () -> backends.routesBack(Vrrp.of(desired)));
@@ -156,8 +151,9 @@ public final class Doctor {
     }
 
     private void peers(Desired desired) {
-        PeerChecks peers = new PeerChecks(desired.settings().control().cluster());
-        findings.addAll(new FirewallChecks().peers(desired.settings().control().cluster(), network));
+        Cluster cluster = desired.settings().control().cluster();
+        PeerChecks peers = new PeerChecks(cluster);
+        findings.addAll(new FirewallChecks().peers(cluster, network));
         findings.addAll(peers.peers());
         if (node(desired).isPresent()) {
             findings.addAll(peers.ownNode());

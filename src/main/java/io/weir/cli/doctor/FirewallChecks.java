@@ -24,11 +24,8 @@ final class FirewallChecks {
         return cluster.seeds().stream()
                 .flatMap(seed -> Stream.ofNullable(new InetSocketAddress(seed.host(), seed.port()).getAddress()))
                 .map(IpAddress::of)
-                .flatMap(
-                        peer -> network
-                                .interfaceTo(peer)
-                                .flatMap(via -> obstacles.ofPeers(via, peer.family(), cluster.bindPort()))
-                                .stream())
+                .flatMap(peer -> network.interfaceTo(peer).stream()
+                        .flatMap(via -> obstacles.ofPeers(via, peer.family(), cluster.bindPort()).stream()))
                 .toList();
     }
 

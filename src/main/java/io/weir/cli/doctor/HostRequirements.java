@@ -22,6 +22,7 @@ import io.weir.node.host.ListeningAddress;
 import io.weir.node.peers.ClusterService;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +47,7 @@ public final class HostRequirements {
         Settings settings = desired.settings();
         List<String> missing = new ArrayList<>();
         Stream.concat(
-                        desired.proxies().stream().flatMap(proxy -> proxy.listen().interfaces().stream()),
+                        listeningInterfaces(desired),
                         settings.replyInterfaces().stream().flatMap(List::stream))
                 .distinct()
                 .filter(name -> NetworkInterfaces.index(name).isEmpty())
@@ -62,16 +63,24 @@ public final class HostRequirements {
         return findings;
     }
 
-    /**
-     * Returns the problems that would keep Weir from starting on this host. Problems that depend on the user or on the
-     * working directory are left out.
-     */
+    static Stream<String> listeningInterfaces(Desired desired) {
+        return desired.proxies().stream().flatMap(proxy -> proxy.listen().interfaces().stream());
+    }
+
+    /** A VRRP backup never runs the {@code :address-hook}, so a missing program would go unnoticed until a failover. */
+    static List<Finding> addressHook(Settings settings) {
+        return settings.addressHook().map(settings.commands()::get).stream()
+                .map(words -> Path.of(words.getFirst()))
+                .filter(program -> !Files.isRegularFile(program) || !Files.isExecutable(program))
+                .map(program -> Finding.problem("the address hook " + program + " is missing or not executable, so the"
+                        + " addresses cannot move to this host: install it, or correct its path in :commands"))
+                .toList();
+    }
+
+    /** Lists what would keep Weir from starting, except problems that depend on the user or the working directory. */
     public static List<String> startupErrors(Desired desired) {
         List<String> errors = new ArrayList<>(unusableLocations(desired.settings()));
-        List<String> listening = desired.proxies().stream()
-                .flatMap(proxy -> proxy.listen().interfaces().stream())
-                .distinct()
-                .toList();
+        List<String> listening = listeningInterfaces(desired).distinct().toList();
         if (listening.stream().allMatch(name -> NetworkInterfaces.index(name).isEmpty())) {
             listening.forEach(name -> errors.add("there is no interface " + name));
         }
@@ -87,8 +96,10 @@ public final class HostRequirements {
         try {
             return TrialLoad.of(HostListeners.resolved(desired), ObjectFiles.shipped());
         } catch (DataplaneException failed) {
-            String why = String.valueOf(failed.getMessage()).lines().findFirst().orElse("");
-            return new TrialLoad(List.of(), List.of("cannot test whether the kernel accepts the BPF programs: " + why));
+            String error =
+                    String.valueOf(failed.getMessage()).lines().findFirst().orElse("");
+            return new TrialLoad(
+                    List.of(), List.of("cannot test whether the kernel accepts the BPF programs: " + error));
         }
     }
 
@@ -114,10 +125,9 @@ public final class HostRequirements {
 
     private static List<String> refusedKeys(ControlPlane control) {
         List<String> refused = new ArrayList<>();
-        Optional.of(control.adminApi())
-                .filter(AdminApi::enabled)
-                .map(AdminServer::refusedFiles)
-                .ifPresent(refused::addAll);
+        if (control.adminApi().enabled()) {
+            refused.addAll(AdminServer.refusedFiles(control.adminApi()));
+        }
         refusal(IllegalStateException.class, () -> ClusterService.requireKeyring(control.cluster()))
                 .ifPresent(refused::add);
         return refused;
@@ -145,16 +155,14 @@ public final class HostRequirements {
         Cluster cluster = desired.settings().control().cluster();
         Map<String, String> found = new TreeMap<>();
         if (admin.enabled()) {
+            String key = admin.apiKeyFile().isPresent() ? "api-key-file" : "read-only-key-file";
             refusal(UnusableFileException.class, () -> AdminServer.requireKeys(admin))
-                    .ifPresent(why -> found.put(
-                            "settings.admin-api."
-                                    + (admin.apiKeyFile().isPresent() ? "api-key-file" : "read-only-key-file"),
-                            why));
+                    .ifPresent(error -> found.put("settings.admin-api." + key, error));
             refusal(UnusableFileException.class, () -> AdminServer.requireCertificate(admin))
-                    .ifPresent(why -> found.put("settings.admin-api.tls", why));
+                    .ifPresent(error -> found.put("settings.admin-api.tls", error));
         }
         refusal(UnusableFileException.class, () -> ClusterService.requireKeyring(cluster))
-                .ifPresent(why -> found.put("settings.cluster.keyring-file", why));
+                .ifPresent(error -> found.put("settings.cluster.keyring-file", error));
         return found;
     }
 

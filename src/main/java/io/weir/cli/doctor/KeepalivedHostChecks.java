@@ -19,12 +19,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Checks that keepalived can work with Weir on this host. SELinux must permit keepalived's scripts and notify FIFO, and
- * the tools that the {@code weir-vips} script calls must be installed.
- *
- * @param root the root of the file system
- */
+/** Checks that SELinux permits keepalived's scripts and notify FIFO, and that the scripts and their tools exist. */
 record KeepalivedHostChecks(Path root) {
 
     private static final String MODULE = "weir-keepalived";
@@ -84,8 +79,7 @@ record KeepalivedHostChecks(Path root) {
                 .map(vip -> vip.family() == Family.V4 ? "arping" : "perl")
                 .distinct()
                 .filter(tool -> Stream.of("usr/local/sbin", "usr/local/bin", "usr/sbin", "usr/bin", "sbin", "bin")
-                        .noneMatch(directory ->
-                                Files.exists(root.resolve(directory).resolve(tool))))
+                        .noneMatch(directory -> Files.exists(root.resolve(directory, tool))))
                 .map(tool -> warning("weir-vips cannot announce VIPs after a failover, so neighbours may keep sending"
                         + " to the other host: install " + tool))
                 .toList();

@@ -10,16 +10,13 @@ import io.weir.linux.bpf.BpfLink;
 import io.weir.node.host.Finding;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
-/**
- * Checks the kernel's settings and limits for {@code weir doctor}.
- *
- * @param root the directory that contains proc and sys
- */
+/** Checks the kernel's settings and limits. {@code root} is the directory that contains proc and sys. */
 public record KernelChecks(Path root) {
 
     private static final int WARNING_PERCENT = 90;
@@ -27,15 +24,12 @@ public record KernelChecks(Path root) {
     public List<Finding> features(KernelRequirements kernel) {
         String version = kernel.release();
         if (!Files.exists(root.resolve("sys/kernel/btf/vmlinux"))) {
-            return List.of(
-                    problem(
-                            "the kernel " + version
-                                    + " has no BTF: install one that is built with CONFIG_DEBUG_INFO_BTF, as those of current distributions are"));
+            return List.of(problem("the kernel " + version + " has no BTF: install one that is built with "
+                    + "CONFIG_DEBUG_INFO_BTF, as those of current distributions are"));
         }
         if (content("proc/sys/net/core/bpf_jit_enable").equals("0")) {
-            return List.of(
-                    problem(
-                            "the kernel's BPF JIT is off, and the data path does not load without it: sysctl -w net.core.bpf_jit_enable=1"));
+            return List.of(problem("the kernel's BPF JIT is off, and the data path does not load without it: "
+                    + "sysctl -w net.core.bpf_jit_enable=1"));
         }
         return List.of(kernel.probe()
                 .get()
@@ -51,24 +45,21 @@ public record KernelChecks(Path root) {
     public static Finding clock(boolean isSynchronised) {
         return isSynchronised
                 ? good("the clock is synchronised")
-                : warning(
-                        "the clock is not synchronised, so the times in the nodes' logs may differ; traffic does not depend on it: timedatectl set-ntp true");
+                : warning("the clock is not synchronised, so the times in the nodes' logs may differ; "
+                        + "traffic does not depend on it: timedatectl set-ntp true");
     }
 
     /** @param node the process id of the running node, if any */
     public List<Finding> limits(Optional<Long> node) {
-        return Stream.of(
-                        neighbours("ipv4", "arp_cache"),
-                        neighbours("ipv6", "ndisc_cache"),
-                        number("proc/sys/net/netfilter/nf_conntrack_count", "(\\d+)", 10)
-                                .flatMap(used -> sysctl(
-                                        "connections that the firewall tracks",
-                                        used,
-                                        "net.netfilter.nf_conntrack_max")),
-                        memory(),
-                        node.flatMap(this::openFiles))
-                .flatMap(Optional::stream)
-                .toList();
+        List<Finding> findings = new ArrayList<>();
+        neighbours("ipv4", "arp_cache").ifPresent(findings::add);
+        neighbours("ipv6", "ndisc_cache").ifPresent(findings::add);
+        number("proc/sys/net/netfilter/nf_conntrack_count", "(\\d+)", 10)
+                .flatMap(used -> sysctl("connections that the firewall tracks", used, "net.netfilter.nf_conntrack_max"))
+                .ifPresent(findings::add);
+        memory().ifPresent(findings::add);
+        node.flatMap(this::openFiles).ifPresent(findings::add);
+        return findings;
     }
 
     /** @param what the plural noun for the limited resource, as it appears in the message */
@@ -88,32 +79,23 @@ public record KernelChecks(Path root) {
     }
 
     private Optional<Finding> memory() {
+        String remedy = "add some, or lower :max-connections";
         return number("proc/meminfo", "MemTotal: *(\\d+)", 10)
                 .flatMap(total -> number("proc/meminfo", "MemAvailable: *(\\d+)", 10)
-                        .map(free -> limit(
-                                "MB of memory",
-                                (total - free) >> 10,
-                                total >> 10,
-                                "add some, or lower :max-connections")));
+                        .map(free -> limit("MB of memory", (total - free) >> 10, total >> 10, remedy)));
     }
 
     private Optional<Finding> openFiles(long pid) {
+        String remedy = "raise LimitNOFILE with 'systemctl edit weir'";
         return Optional.ofNullable(root.resolve("proc/" + pid + "/fd").toFile().list())
                 .flatMap(open -> number("proc/" + pid + "/limits", "Max open files *(\\d+)", 10)
-                        .map(max -> limit(
-                                "open files of weir",
-                                open.length,
-                                max,
-                                "raise LimitNOFILE with 'systemctl edit weir'")));
+                        .map(max -> limit("open files of weir", open.length, max, remedy)));
     }
 
     /** Reads a number from a kernel file. Returns empty if this kernel or network namespace lacks the file. */
     private Optional<Long> number(String file, String pattern, int radix) {
-        return Pattern.compile(pattern)
-                .matcher(content(file))
-                .results()
-                .findFirst()
-                .map(found -> Long.parseLong(found.group(1), radix));
+        Matcher number = Pattern.compile(pattern).matcher(content(file));
+        return number.find() ? Optional.of(Long.parseLong(number.group(1), radix)) : Optional.empty();
     }
 
     private String content(String file) {

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.doctor;
 
+import io.weir.cli.ProcessOutput;
 import io.weir.linux.KernelFile;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.IpAddress;
 import io.weir.node.host.Finding;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -71,10 +72,8 @@ record NetworkManagerChecks(
     private static String askNmcli(String uuid) {
         try {
             String fields = "ipv4.addresses,ipv6.addresses";
-            Process nmcli = new ProcessBuilder("nmcli", "--escape", "no", "-g", fields, "connection", "show", uuid)
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            return new String(nmcli.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            var nmcli = new ProcessBuilder("nmcli", "--escape", "no", "-g", fields, "connection", "show", uuid);
+            return ProcessOutput.of(nmcli.redirectError(Redirect.DISCARD)).text();
         } catch (IOException failed) {
             throw new UncheckedIOException("cannot run nmcli", failed);
         }

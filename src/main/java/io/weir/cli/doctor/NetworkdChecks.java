@@ -30,19 +30,13 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     /** The directories of drop-in files. A drop-in overrides one of the same name in an earlier directory. */
     private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
-    /**
-     * Warns if a restart of systemd-networkd may remove the address.
-     *
-     * @param isManagedByKeepalived whether keepalived adds the address; if so, networkd must not add it too
-     */
+    /** Warns if a restart may remove the address. If keepalived adds the address, networkd must not add it too. */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
+        String addressLine = "Address=" + address + "/" + address.family().bits();
         return networkFile(interfaceName)
                 .filter(file -> !keeps(settings(file), address))
                 .map(file -> Finding.warning("systemd-networkd manages " + interfaceName + " and may remove " + address
-                        + " when it restarts: write "
-                        + (isManagedByKeepalived
-                                ? "KeepConfiguration=yes"
-                                : "Address=" + address + "/" + address.family().bits())
+                        + " when it restarts: write " + (isManagedByKeepalived ? "KeepConfiguration=yes" : addressLine)
                         + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
     }
 

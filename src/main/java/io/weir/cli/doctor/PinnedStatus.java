@@ -8,6 +8,7 @@ import io.weir.cli.StatusView.SniRouteView;
 import io.weir.cli.StatusView.TargetView;
 import io.weir.cli.StatusView.VerdictView;
 import io.weir.cli.StatusView.VolumeView;
+import io.weir.cli.render.TextFormat;
 import io.weir.dataplane.maps.Counters;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.GroupKey;
@@ -26,10 +27,10 @@ import io.weir.stats.HelloOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -43,20 +44,31 @@ public final class PinnedStatus {
 
     /** @param elsewhere a message for the user if the data path is attached in another network namespace */
     public static StatusView of(Path pinPath, Image image, Counters counters, Optional<String> elsewhere) {
-        List<InterfaceView> interfaces = new TreeMap<>(image.hooks())
-                .entrySet().stream()
-                        .map(hook -> new InterfaceView(
-                                hook.getKey(), hook.getValue().mode().name().toLowerCase(Locale.ROOT)))
-                        .toList();
-        List<VerdictView> verdicts = counters.packetsByReason().entrySet().stream()
-                .map(of -> new VerdictView(
-                        of.getKey().verdict().text(), of.getKey().text(), of.getValue()))
-                .toList();
-        Map<Integer, List<String>> sniListeners = sniListeners(image, elsewhere.isEmpty());
+        List<InterfaceView> interfaces = new ArrayList<>();
+        image.hooks().forEach((name, hook) -> interfaces.add(new InterfaceView(name, TextFormat.word(hook.mode()))));
+        interfaces.sort(Comparator.comparing(InterfaceView::name));
+        List<VerdictView> verdicts = new ArrayList<>();
+        counters.packetsByReason()
+                .forEach((reason, packets) ->
+                        verdicts.add(new VerdictView(reason.verdict().text(), reason.text(), packets)));
+        List<ListenerView> listeners = new ArrayList<>();
+        Map<Integer, List<String>> sniListeners = new TreeMap<>(); // the addresses by proxy number
+        ranges(image.services()).forEach((key, ports) -> {
+            Service service = Objects.requireNonNull(image.services().get(key));
+            String address = place(key, elsewhere.isEmpty()) + ":" + ports;
+            listeners.add(new ListenerView(address, TextFormat.word(key.protocol()), shares(image, service.group())));
+            if (service.options().has(ServiceOptions.Flag.SNI)) {
+                sniListeners
+                        .computeIfAbsent(service.proxy(), _ -> new ArrayList<>())
+                        .add(address);
+            }
+        });
+        listeners.sort(Comparator.comparing(ListenerView::address).thenComparing(ListenerView::protocol));
+        sniListeners.values().forEach(Collections::sort);
         return new StatusView(
                 interfaces,
                 elsewhere,
-                listeners(image, elsewhere.isEmpty()),
+                listeners,
                 sniRoutes(image, sniListeners),
                 hellos(counters, sniListeners),
                 targets(image, counters),
@@ -65,45 +77,13 @@ public final class PinnedStatus {
                 elsewhere.isPresent() ? List.of() : obstacles(pinPath, image));
     }
 
-    /**
-     * Lists the host settings that block traffic. The check needs the configuration, which a node saves on disk while
-     * it runs. A clean stop removes that file, so the list is empty after a clean stop.
-     */
+    /** Lists the host settings that block traffic. Needs the node's saved configuration, which a clean stop removes. */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
             return List.of();
         }
         return HostObstacles.describe(() -> HostObstacles.of(
                 RunningConfig.fromRecord(pinPath).desired(), image.hooks().keySet()));
-    }
-
-    /** @param isHere whether the data path is in this network namespace, so that interface indices can be resolved */
-    private static List<ListenerView> listeners(Image image, boolean isHere) {
-        return ranges(image.services()).entrySet().stream()
-                .map(entry -> new ListenerView(
-                        place(entry.getKey(), isHere) + ":" + entry.getValue(),
-                        entry.getKey().protocol().name().toLowerCase(Locale.ROOT),
-                        shares(
-                                image,
-                                Objects.requireNonNull(image.services().get(entry.getKey()))
-                                        .group())))
-                .sorted(Comparator.comparing(ListenerView::address).thenComparing(ListenerView::protocol))
-                .toList();
-    }
-
-    /** The addresses of the SNI listeners, by proxy number. */
-    private static Map<Integer, List<String>> sniListeners(Image image, boolean isHere) {
-        Map<Integer, List<String>> addresses = new TreeMap<>();
-        ranges(image.services()).forEach((key, ports) -> {
-            Service service = Objects.requireNonNull(image.services().get(key));
-            if (service.options().has(ServiceOptions.Flag.SNI)) {
-                addresses
-                        .computeIfAbsent(service.proxy(), _ -> new ArrayList<>())
-                        .add(place(key, isHere) + ":" + ports);
-            }
-        });
-        addresses.replaceAll((_, ofProxy) -> ofProxy.stream().sorted().toList());
-        return addresses;
     }
 
     private static List<SniRouteView> sniRoutes(Image image, Map<Integer, List<String>> listeners) {
@@ -129,10 +109,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /**
-     * Rebuilds the listeners' port ranges. The BPF map stores one range as several blocks of ports, so this method
-     * merges adjacent blocks. In the result, a range is stored under the key of its first block.
-     */
+    /** Merges the BPF map's adjacent blocks of ports into ranges. Each range gets the key of its first block. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();
@@ -155,6 +132,7 @@ public final class PinnedStatus {
         return ranges;
     }
 
+    /** @param isHere whether the data path is in this network namespace, so that interface indices can be resolved */
     private static String place(ServiceKey key, boolean isHere) {
         return key.address()
                 .map(IpAddress::beforePort)

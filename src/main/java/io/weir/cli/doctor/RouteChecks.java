@@ -10,6 +10,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.node.host.Finding;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +22,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Checks that backends route their replies through this host on the way back to clients. */
-final class RouteChecks {
+/**
+ * Checks that backends route their replies through this host on the way back to clients.
+ *
+ * @param unreachable called for each backend that does not answer ARP or neighbour discovery
+ */
+record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean hasPeers, Consumer<Endpoint> unreachable) {
 
     /** Source addresses for simulated clients behind routers, from the documentation ranges (RFC 5737, RFC 3849). */
     private static final List<IpAddress> REMOTE_CLIENTS = Stream.of(
@@ -33,12 +38,6 @@ final class RouteChecks {
     /** The first port above Linux's ephemeral range. */
     private static final int FIRST_PORT = 61_000;
 
-    private final Network network;
-    private final List<Held> addresses;
-    private final Vrrp vrrp;
-    private final boolean hasPeers;
-    private final Consumer<Endpoint> unreachable;
-
     /**
      * The SYN probes for one backend.
      *
@@ -47,15 +46,6 @@ final class RouteChecks {
      * @param clients probes that use a client's source address: if possible, one on-link and one behind a router
      */
     private record Trial(Backend backend, String via, Optional<SynProbe> direct, List<SynProbe> clients) {}
-
-    /** @param unreachable called for each backend that does not answer ARP or neighbour discovery */
-    RouteChecks(Network network, Vrrp vrrp, boolean hasPeers, Consumer<Endpoint> unreachable) {
-        this.network = network;
-        this.addresses = network.addresses();
-        this.vrrp = vrrp;
-        this.hasPeers = hasPeers;
-        this.unreachable = unreachable;
-    }
 
     /** Tests the return route of each backend, except backends that run on this host. */
     List<Finding> examine(List<Backend> backends) {
@@ -70,24 +60,20 @@ final class RouteChecks {
     }
 
     private Trial trial(Backend backend, String via) {
-        Family family = backend.endpoint().address().family();
+        Family family = backend.address().family();
         int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, 1 << 16);
         Function<IpAddress, SynProbe> from = client -> new SynProbe(client, port, backend.endpoint());
-        Optional<IpAddress> near = own(
-                family,
-                name -> !name.equals(via)
-                        && backend.proxy().listen().interfaces().contains(name));
+        var listening = backend.proxy().listen().interfaces();
+        Optional<IpAddress> near = own(family, name -> !name.equals(via) && listening.contains(name));
         Optional<IpAddress> remote = REMOTE_CLIENTS.stream()
                 .filter(client ->
                         client.family() == family && network.interfaceTo(client).isPresent())
                 .filter(client ->
                         addresses.stream().noneMatch(held -> held.network().contains(client)))
                 .findFirst();
-        return new Trial(
-                backend,
-                via,
-                own(family, via::equals).map(from),
-                Stream.concat(near.stream(), remote.stream()).map(from).toList());
+        List<SynProbe> clients =
+                Stream.concat(near.stream(), remote.stream()).map(from).toList();
+        return new Trial(backend, via, own(family, via::equals).map(from), clients);
     }
 
     private Optional<IpAddress> own(Family family, Predicate<String> onInterface) {
@@ -115,9 +101,8 @@ final class RouteChecks {
         }
         if (vrrp.standsBy(backend.proxy(), addresses)) {
             return someComeBack && vrrp.isBackupOfAll()
-                    ? problem(
-                            backend
-                                    + " answers clients through this host, which is the backup: make the address that moves with the VIP its default gateway")
+                    ? problem(backend + " answers clients through this host, which is the backup: "
+                            + "make the address that moves with the VIP its default gateway")
                     : good(backend + " is reached; 'weir doctor' on the node with the VIP can test its return route");
         }
         if (trial.clients().isEmpty()) {
@@ -141,19 +126,14 @@ final class RouteChecks {
         return mayBeIntended ? warning(text) : problem(text);
     }
 
-    /**
-     * Whether the backend's reply arrived on an interface where Weir translates replies. There are two kinds of such
-     * interfaces: the one that leads to the backend, and any interface on which the proxy does not listen.
-     */
+    /** Weir translates replies on the interface to the backend, and on each one where the proxy does not listen. */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
-        return arrivedOn.contains(trial.via())
-                || (!arrivedOn.isEmpty()
-                        && trial.backend().proxy().listen().interfaces().stream()
-                                .noneMatch(arrivedOn::contains));
+        var listening = trial.backend().proxy().listen().interfaces();
+        return arrivedOn.contains(trial.via()) || (!arrivedOn.isEmpty() && Collections.disjoint(listening, arrivedOn));
     }
 
-    private static Finding unknown(Backend backend, String why) {
-        return warning("cannot test the return route of " + backend + ", because " + why
+    private static Finding unknown(Backend backend, String reason) {
+        return warning("cannot test the return route of " + backend + ", because " + reason
                 + ": 'ip route get CLIENT' on the backend must lead through this host");
     }
 }

@@ -12,10 +12,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/**
- * Checks whether the systemd unit's restrictions (systemd.exec(5)) allow Weir to use a file or a port. Reports only
- * definite problems.
- */
+/** Checks whether the unit's restrictions (systemd.exec(5)) definitely keep Weir from using a file or a port. */
 final class Sandbox {
 
     private static final Path CREDENTIALS = Path.of("/run/credentials");
@@ -57,7 +54,7 @@ final class Sandbox {
     /** Returns why the systemd service cannot create or write the file. Returns empty if no problem is found. */
     Optional<String> unwritable(Path named) {
         Path file = resolve(named);
-        if (isProvided(file) || ownDirectories().anyMatch(realPath(file)::startsWith)) {
+        if (isProvided(file) || isInOwnDirectory(realPath(file))) {
             return Optional.empty(); // systemd creates these directories and makes the service's user their owner
         }
         return hiddenBy(file)
@@ -80,10 +77,8 @@ final class Sandbox {
             return Optional.empty();
         }
         String port = address.portKey() + " " + address.port() + " of " + address.section();
-        int unprivileged = KernelFile.lines("/proc/sys/net/ipv4/ip_unprivileged_port_start").stream()
-                .findFirst()
-                .map(Integer::parseInt)
-                .orElse(0);
+        String sysctl = KernelFile.text("/proc/sys/net/ipv4/ip_unprivileged_port_start");
+        int unprivileged = sysctl.isEmpty() ? 0 : Integer.parseInt(sysctl);
         if (address.port() < unprivileged
                 && !user.equals("root")
                 && !properties.apply("AmbientCapabilities").contains("cap_net_bind_service")) {
@@ -107,13 +102,11 @@ final class Sandbox {
     }
 
     private Path resolve(Path file) {
-        return file.isAbsolute()
-                ? file
-                : paths("WorkingDirectory")
-                        .findFirst()
-                        .orElse(Path.of("/"))
-                        .resolve(file)
-                        .normalize();
+        if (file.isAbsolute()) {
+            return file;
+        }
+        Path directory = paths("WorkingDirectory").findFirst().orElse(Path.of("/"));
+        return directory.resolve(file).normalize();
     }
 
     /** Whether systemd provides the path, as a credential or a bind mount that only the service can see. */
@@ -127,9 +120,9 @@ final class Sandbox {
                 && List.of("yes", "tmpfs").contains(properties.apply("ProtectHome"))) {
             return Optional.of("ProtectHome");
         }
-        return Optional.of("PrivateTmp")
-                .filter(name -> isBelow(file, "/tmp", "/var/tmp")
-                        && properties.apply(name).equals("yes"));
+        boolean isPrivate = isBelow(file, "/tmp", "/var/tmp")
+                && properties.apply("PrivateTmp").equals("yes");
+        return isPrivate ? Optional.of("PrivateTmp") : Optional.empty();
     }
 
     private boolean isReadOnly(Path file) {
@@ -138,17 +131,17 @@ final class Sandbox {
                 && paths("ReadWritePaths").map(Sandbox::realPath).noneMatch(file::startsWith);
     }
 
-    private Stream<Path> ownDirectories() {
-        return Stream.of(
-                        below("/run", "RuntimeDirectory"),
-                        below("/var/lib", "StateDirectory"),
-                        below("/var/log", "LogsDirectory"))
-                .flatMap(directories -> directories)
-                .map(Sandbox::realPath);
+    private boolean isInOwnDirectory(Path file) {
+        return isIn(file, "/run", "RuntimeDirectory")
+                || isIn(file, "/var/lib", "StateDirectory")
+                || isIn(file, "/var/log", "LogsDirectory");
     }
 
-    private Stream<Path> below(String parent, String property) {
-        return words(property).map(Path.of(parent)::resolve);
+    private boolean isIn(Path file, String parent, String property) {
+        return words(property)
+                .map(Path.of(parent)::resolve)
+                .map(Sandbox::realPath)
+                .anyMatch(file::startsWith);
     }
 
     private Stream<Path> paths(String property) {
@@ -163,9 +156,8 @@ final class Sandbox {
     }
 
     private static boolean isBelow(Path file, String... directories) {
-        return Stream.of(directories)
-                .anyMatch(directory ->
-                        file.startsWith(directory) || realPath(file).startsWith(directory));
+        Path real = realPath(file);
+        return Stream.of(directories).anyMatch(directory -> file.startsWith(directory) || real.startsWith(directory));
     }
 
     /** Resolves symlinks in the part of the path that exists. */

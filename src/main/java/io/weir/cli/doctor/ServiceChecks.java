@@ -3,14 +3,13 @@ package io.weir.cli.doctor;
 import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.warning;
 
+import io.weir.cli.ProcessOutput;
 import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
 import io.weir.model.ControlPlane;
 import io.weir.model.Settings;
 import io.weir.node.host.Finding;
 import io.weir.node.host.ListeningAddress;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,7 +36,7 @@ public final class ServiceChecks {
     }
 
     public ServiceChecks() {
-        this(ServiceChecks::run);
+        this(words -> ProcessOutput.ifSuccessful(new ProcessBuilder(words)));
     }
 
     ServiceChecks(Commands commands) {
@@ -70,10 +69,7 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /**
-     * Lists the configured files and ports that the systemd service cannot use. This includes problems that do not
-     * prevent startup. Returns an empty list if the service is not installed.
-     */
+    /** Lists all files and ports that the service cannot use, even if it would start. Empty if it is not installed. */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
@@ -110,17 +106,15 @@ public final class ServiceChecks {
         List<Finding> findings = new ArrayList<>(Finding.problems(startupErrors(file, settings)));
         unwritable(sandbox(), control).forEach(line -> findings.add(warning(line)));
         notAtBoot("weir", "nothing is forwarded").ifPresent(findings::add);
-        control.vrrpNotifyFifo()
-                .flatMap(_ -> notAtBoot("keepalived", "this host takes no VIP"))
-                .ifPresent(findings::add);
+        if (control.vrrpNotifyFifo().isPresent()) {
+            notAtBoot("keepalived", "this host takes no VIP").ifPresent(findings::add);
+        }
         if (settings.bgp().enabled()) {
             notAtBoot("bird", "no VIP is announced").ifPresent(findings::add);
             commands.run("id", "-nG", property("weir", "User"))
                     .filter(groups -> Stream.of(groups.strip().split(" ")).noneMatch(List.of("bird", "root")::contains))
-                    .ifPresent(
-                            _ -> findings.add(
-                                    warning(
-                                            "the service may not query BIRD's sessions: usermod -aG bird weir, then systemctl restart weir")));
+                    .ifPresent(_ -> findings.add(warning("the service may not query BIRD's sessions:"
+                            + " usermod -aG bird weir, then systemctl restart weir")));
         }
         return findings.isEmpty() ? List.of(good("the service can read its files, and starts at boot")) : findings;
     }
@@ -134,18 +128,17 @@ public final class ServiceChecks {
 
     /** The keys and certificates that a node reads. */
     static Stream<Path> keyFiles(ControlPlane control) {
-        Stream<Path> keyring =
-                control.cluster().keyringFile().filter(_ -> control.cluster().enabled()).stream();
-        return control.adminApi().enabled() ? Stream.concat(keyFiles(control.adminApi()), keyring) : keyring;
-    }
-
-    private static Stream<Path> keyFiles(AdminApi admin) {
-        return Stream.of(
-                        admin.apiKeyFile(),
-                        admin.readOnlyKeyFile(),
-                        admin.tls().map(AdminApi.Tls::certificate),
-                        admin.tls().map(AdminApi.Tls::key))
-                .flatMap(Optional::stream);
+        List<Path> files = new ArrayList<>();
+        AdminApi admin = control.adminApi();
+        if (admin.enabled()) {
+            admin.apiKeyFile().ifPresent(files::add);
+            admin.readOnlyKeyFile().ifPresent(files::add);
+            admin.tls().ifPresent(tls -> files.addAll(List.of(tls.certificate(), tls.key())));
+        }
+        if (control.cluster().enabled()) {
+            control.cluster().keyringFile().ifPresent(files::add);
+        }
+        return files.stream();
     }
 
     private String property(String service, String name) {
@@ -154,17 +147,5 @@ public final class ServiceChecks {
                 _ -> commands.run("systemctl", "show", "--value", "--property", name, service + ".service")
                         .orElse("")
                         .strip());
-    }
-
-    private static Optional<String> run(String... words) {
-        try {
-            Process process = new ProcessBuilder(words)
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return process.onExit().join().exitValue() == 0 ? Optional.of(output) : Optional.empty();
-        } catch (IOException absent) {
-            return Optional.empty();
-        }
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.doctor;
 
-import io.weir.config.setup.Network;
+import io.weir.cli.CommandServices;
 import io.weir.model.Desired;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostObstacles;
@@ -10,30 +10,28 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 
-/**
- * Checks that this host can run the configuration that {@code weir setup} generates, before any service starts. The
- * checks cover the firewall, SELinux, and the scripts that the configuration names.
- */
+/** Checks the firewall, SELinux and scripts for the files of {@code weir setup}, before any service starts. */
 public final class SetupChecks {
 
     private SetupChecks() {}
 
     /** Returns one line for each firewall or SELinux change that the operator must make. Never throws. */
-    public static List<String> warnings(Supplier<Desired> configuration, Path keepalived, Network network) {
-        return HostObstacles.describe(() -> examine(configuration.get(), keepalived, network)).stream()
+    public static List<String> warnings(Path etc, CommandServices services) {
+        return HostObstacles.describe(() -> examine(etc, services)).stream()
                 .distinct()
                 .map(text -> "warning: " + text)
                 .toList();
     }
 
-    private static List<Finding> examine(Desired desired, Path keepalived, Network network) {
+    private static List<Finding> examine(Path etc, CommandServices services) {
+        Desired desired = services.load(etc.resolve("weir/weir.edn")).desired();
+        Path keepalived = etc.resolve("keepalived/keepalived.conf");
         FirewallChecks firewall = new FirewallChecks();
         List<Finding> findings = new ArrayList<>(HostObstacles.ofFirewall(desired));
-        findings.addAll(AddressHookChecks.examine(desired.settings()));
+        findings.addAll(HostRequirements.addressHook(desired.settings()));
         if (desired.settings().control().cluster().enabled()) {
-            findings.addAll(firewall.peers(desired.settings().control().cluster(), network));
+            findings.addAll(firewall.peers(desired.settings().control().cluster(), services.network()));
         }
         if (desired.settings().bgp().enabled()) {
             findings.addAll(firewall.bfd(desired));

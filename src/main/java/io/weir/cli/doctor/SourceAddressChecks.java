@@ -11,6 +11,7 @@ import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Reachability;
 import io.weir.node.host.RoutedAddresses;
@@ -73,12 +74,11 @@ final class SourceAddressChecks {
      * moved the address to this host.
      */
     private boolean receivesReplies(IpAddress source) {
+        Settings settings = desired.settings();
         try (RoutingTable routes = new RoutingTable()) {
             return routes.isOwn(source.bytes())
-                    && (desired.settings().addressHook().isEmpty()
-                            || new RoutedAddresses(desired.settings().pinPath())
-                                    .read()
-                                    .contains(source));
+                    && (settings.addressHook().isEmpty()
+                            || new RoutedAddresses(settings.pinPath()).read().contains(source));
         }
     }
 
@@ -97,10 +97,7 @@ final class SourceAddressChecks {
         return Optional.empty();
     }
 
-    /**
-     * Whether Weir listens on this address and port. A test connection must not use them as its source, because Weir
-     * would mistake the backend's reply for client traffic.
-     */
+    /** A test must not connect from a listener's address and port, or Weir would take the reply for client traffic. */
     private boolean hasListener(IpAddress address, int port) {
         return desired.proxies().stream()
                 .map(Proxy::listen)

@@ -74,8 +74,7 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
             if (awaited.isEmpty()) {
                 continue;
             }
-            // Use one packet socket for all probes. Each packet socket must filter all traffic, which is costly on a
-            // busy host.
+            // Use one packet socket for all probes, because each such socket must filter all traffic of the host.
             try (PacketTap tap = new PacketTap(acknowledgementOffset(family), sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     Map<SynProbe, String> sent = Map.copyOf(awaited);

@@ -18,10 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Reports the targets that fail the running node's health checks. A target can fail its check even though its port is
- * open.
- */
+/** Reports the targets that fail the running node's health checks, which can happen even if their ports are open. */
 final class UnhealthyTargets {
 
     private static final int MAX_LISTED = 10;
@@ -51,10 +48,7 @@ final class UnhealthyTargets {
         return findings;
     }
 
-    /**
-     * An unhealthy target is only a warning, because other targets take over. If a pool has no usable target left,
-     * DataPathChecks reports that separately.
-     */
+    /** Only a warning, because other targets take over. DataPathChecks reports a pool without usable targets. */
     private static Finding finding(String proxy, TargetHealthView target) {
         return warning("the backend " + target.targetId() + " of " + proxy + " fails its health check ("
                 + target.lastError() + "): fix the backend, or correct its :health-check");

@@ -41,9 +41,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /**
-     * How many times to poll for an ARP reply. The polls last long enough for the kernel to resend its request once.
-     */
+    /** Enough polls for the kernel to resend its ARP request once. */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -62,8 +60,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 String link = held.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
-                // Check that systemd-networkd will not remove the VIP. If a keepalived notify FIFO is configured, the
-                // method keepalived() does this check, so skip it here.
+                // With a notify FIFO, keepalived() checks that systemd-networkd will not remove the VIP.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }
@@ -90,12 +87,10 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                         .filter(prefix -> prefix.equals(Cidr.of(prefix.address())) && !sources.contains(prefix))
                         .map(Cidr::address)
                         .toList();
-        BgpStatus status = Bird.status(
-                desired.settings().bgp(),
-                announced.stream()
-                        .map(vip -> new BgpStatus.Vip(vip, Optional.empty()))
-                        .toList(),
-                List.of());
+        List<BgpStatus.Vip> wanted = announced.stream()
+                .map(vip -> new BgpStatus.Vip(vip, Optional.empty()))
+                .toList();
+        BgpStatus status = Bird.status(desired.settings().bgp(), wanted, List.of());
         boolean isExported = !announced.isEmpty() && status.vips().stream().allMatch(status::isExported);
         List<Finding> findings =
                 new ArrayList<>(Finding.of(isExported ? Level.WARNING : Level.PROBLEM, status.outages()));
@@ -167,16 +162,13 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         }
         // Also look for keepalived's VRRP socket. In a container, the socket is visible but the process is not.
         if (process.isEmpty() && !hasVrrpSocket) {
-            return List.of(
-                    problem("keepalived is not running, so this host gets no VIP: systemctl enable --now keepalived"
-                            + (Files.exists(Path.of("/usr/sbin/keepalived"))
-                                    ? ""
-                                    : ", after you install the package keepalived")));
+            boolean isInstalled = Files.exists(Path.of("/usr/sbin/keepalived"));
+            return List.of(problem("keepalived is not running, so this host gets no VIP: systemctl enable --now"
+                    + " keepalived" + (isInstalled ? "" : ", after you install the package keepalived")));
         }
         if (process.isEmpty() && !Files.exists(defaultFile)) {
-            return List.of(
-                    warning(
-                            "keepalived runs, but its configuration is not visible here, so it is not checked: in a container, add --volume /etc/keepalived:/etc/keepalived:ro"));
+            return List.of(warning("keepalived runs, but its configuration is not visible here, so it is not "
+                    + "checked: in a container, add --volume /etc/keepalived:/etc/keepalived:ro"));
         }
         KeepalivedFile file = process.map(HeldVips::fileOf).orElseGet(() -> new KeepalivedFile(defaultFile));
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
@@ -196,10 +188,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return findings;
     }
 
-    /**
-     * Checks a setup in which keepalived manages the VIPs, but has no notify FIFO for reporting its state to Weir. This
-     * is common after a manual migration.
-     */
+    /** Checks a keepalived that manages the VIPs without a notify FIFO, as is common after a manual migration. */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()
                 .anyMatch(proxy -> proxy.listen().address().isEmpty());
@@ -223,12 +212,11 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     }
 
     private static Optional<Finding> readiness(KeepalivedFile file) {
-        return file.tracksReadiness() || !file.isUnderstood()
-                ? Optional.empty()
-                : Optional.of(
-                        warning(
-                                "no script in " + file.path() + " runs weir-ready, so this host can take the VIPs"
-                                        + " while it cannot forward: track it as in docs/high-availability.md, and restart keepalived"));
+        if (file.tracksReadiness() || !file.isUnderstood()) {
+            return Optional.empty();
+        }
+        return Optional.of(warning("no script in " + file.path() + " runs weir-ready, so this host can take the VIPs"
+                + " while it cannot forward: track it as in docs/high-availability.md, and restart keepalived"));
     }
 
     private boolean isOnLink(IpAddress vip) {
@@ -252,19 +240,15 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         file.instances().forEach((address, instance) -> {
             VipRole role = roles.get(instance);
             if (role == null) {
-                findings.add(
-                        warning(
-                                "weir does not know the role of the VRRP instance " + instance
-                                        + ", so an address that was added by hand is not seen: start weir, or if it runs, see 'weir status'"));
+                findings.add(warning("weir does not know the role of the VRRP instance " + instance + ", so an address"
+                        + " that was added by hand is not seen: start weir, or if it runs, see 'weir status'"));
                 return;
             }
             misplaced(address, instance, role).ifPresent(findings::add);
             if (role instanceof VipRole.Fault
                     && !StandbyFile.of(desired.settings().pinPath()).exists()) {
-                findings.add(
-                        problem(
-                                "the VRRP instance " + instance
-                                        + " has a fault, so this host takes no VIP: 'weir ready' or 'journalctl -u keepalived' shows why"));
+                findings.add(problem("the VRRP instance " + instance + " has a fault, so this host takes no VIP:"
+                        + " 'weir ready' or 'journalctl -u keepalived' shows why"));
             }
         });
         return findings.stream().distinct().toList();

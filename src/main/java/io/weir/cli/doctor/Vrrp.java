@@ -2,6 +2,7 @@ package io.weir.cli.doctor;
 
 import io.weir.config.setup.Network.Held;
 import io.weir.model.Desired;
+import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.RuntimeFile;
@@ -10,6 +11,7 @@ import io.weir.policy.VipRole;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The VRRP roles that keepalived has reported to the node.
@@ -31,18 +33,12 @@ public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
         return !roles.isEmpty() && roles.values().stream().allMatch(VipRole.Backup.class::isInstance);
     }
 
-    /**
-     * Whether this node is a VRRP standby for the proxy. That is so if the node lacks the proxy's VIP, or if none of
-     * its VRRP instances is in the master state.
-     */
+    /** Whether this node uses VRRP, and either lacks the proxy's VIP or is the master of no instance. */
     boolean standsBy(Proxy proxy, List<Held> addresses) {
-        boolean lacksVip = proxy.listen()
-                .address()
-                .filter(vip ->
-                        addresses.stream().noneMatch(held -> held.address().equals(vip)))
-                .isPresent();
-        return isUsed
-                && (lacksVip
-                        || (!roles.isEmpty() && roles.values().stream().noneMatch(VipRole.Master.class::isInstance)));
+        Optional<IpAddress> vip = proxy.listen().address();
+        boolean lacksVip =
+                vip.isPresent() && addresses.stream().map(Held::address).noneMatch(vip.get()::equals);
+        boolean isNoMaster = !roles.isEmpty() && roles.values().stream().noneMatch(VipRole.Master.class::isInstance);
+        return isUsed && (lacksVip || isNoMaster);
     }
 }

@@ -35,7 +35,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
 
     @Override
     public List<Change> reload() {
-        ReloadRecord.Entry entry = Failures.ofKernel(() -> sendReloadSignal()).orElseThrow(() -> noNodeRuns());
+        ReloadRecord.Entry entry = Failures.ofKernel(this::sendReloadSignal).orElseThrow(this::noNodeRuns);
         ReloadCounts.Result result = entry.result().orElseThrow();
         if (!result.isGood()) {
             throw new CommandFailure(
@@ -45,8 +45,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     }
 
     private CommandFailure noNodeRuns() {
-        return new CommandFailure(
-                ExitCode.UNREACHABLE,
+        return CommandFailure.unreachable(
                 "no weir runs on " + pinPath + ": start it with 'weir run', or name the place with --pin-path");
     }
 
@@ -120,7 +119,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     private <T> T read(Function<PinnedDataplane, T> view) {
         return Failures.ofKernel(() -> {
             try (PinnedDataplane pinned = PinnedDataplane.open(pinPath)
-                    .orElseThrow(() -> new CommandFailure(ExitCode.UNREACHABLE, DataPathLocations.absence(pinPath)))) {
+                    .orElseThrow(() -> CommandFailure.unreachable(DataPathLocations.absence(pinPath)))) {
                 return view.apply(pinned);
             }
         });

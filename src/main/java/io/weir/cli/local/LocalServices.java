@@ -46,6 +46,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,10 +55,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/**
- * Implements {@link CommandServices} on this host by calling the other packages, and translates their exceptions into
- * exit codes and messages.
- */
+/** Calls the other packages on this host, and translates their exceptions into exit codes and messages. */
 public final class LocalServices implements CommandServices {
 
     private final WarmUp warmUp = new WarmUp();
@@ -99,16 +97,16 @@ public final class LocalServices implements CommandServices {
         Optional<String> shortage = TrialPlan.shortage(read.desired());
         if (shortage.isPresent()) {
             throw new CommandFailure(
-                    ExitCode.USAGE, refusedFor(shortage.get(), read).refusals());
+                    ExitCode.USAGE, withShortageError(shortage.get(), read).refusals());
         }
-        return warnedOfNames(read);
+        return withHostNameWarnings(read);
     }
 
     @Override
     public Map<Integer, String> errors(String text) {
         try {
             return TrialPlan.shortage(ConfigFile.read(text, "").runnable())
-                    .map(why -> Map.of(0, why))
+                    .map(shortage -> Map.of(0, shortage))
                     .orElse(Map.of());
         } catch (ConfigException wrong) {
             Map<Integer, String> errors = new LinkedHashMap<>();
@@ -117,24 +115,15 @@ public final class LocalServices implements CommandServices {
         }
     }
 
-    /**
-     * Like {@link #check}, but does not throw if the configuration is too large for the data path. The error is
-     * returned in the result instead, so that the other checks of {@code weir doctor} still run.
-     */
+    /** Like {@link #check}, but returns an oversized configuration with an error, so that other checks still run. */
     Configuration loadForDoctor(Path file) {
         Configuration read = Failures.ofConfig(() -> nextStart(load(file), file));
         return TrialPlan.shortage(read.desired())
-                .map(shortage -> refusedFor(shortage, read))
-                .orElseGet(() -> warnedOfNames(read));
+                .map(shortage -> withShortageError(shortage, read))
+                .orElseGet(() -> withHostNameWarnings(read));
     }
 
-    /**
-     * Returns the configuration that a node would serve after its next start.
-     *
-     * @param own the content of the node's configuration file
-     * @throws ConfigException if the stored revision cannot run
-     * @throws CommandFailure if the stored revision is missing or damaged
-     */
+    /** Returns what a node with this file would serve after its next start. Throws if its revision is unusable. */
     private static Configuration nextStart(Configuration own, Path file) {
         Desired desired = own.desired();
         if (desired.settings().revisions()) {
@@ -155,7 +144,7 @@ public final class LocalServices implements CommandServices {
             return own.with(stored.desired(), stored.listWarnings(), notes);
         } catch (IllegalStateException unusable) {
             if (!(unusable.getCause() instanceof AccessDeniedException)) {
-                throw new CommandFailure(ExitCode.USAGE, String.valueOf(unusable.getMessage()), unusable);
+                throw CommandFailure.usage(String.valueOf(unusable.getMessage()), unusable);
             }
             return own.with(own.desired(), List.of("only the file was checked: " + unusable.getMessage()), List.of());
         }
@@ -176,36 +165,27 @@ public final class LocalServices implements CommandServices {
 
     @Override
     public String join(String node, String token) {
+        boolean hasPort = node.matches("([^:]*|.*]):[0-9]+");
         Cluster.Seed seed;
         try {
-            seed = ClusterKeys.seed(
-                    node.matches("([^:]*|.*]):[0-9]+")
-                            ? node
-                            : new Cluster.Seed(node, Cluster.DEFAULT.bindPort()).toString());
-        } catch (IllegalArgumentException none) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "--join: " + none.getMessage() + "; write it as 'weir cluster invite' prints it",
-                    none);
+            seed = ClusterKeys.seed(hasPort ? node : new Cluster.Seed(node, Cluster.DEFAULT.bindPort()).toString());
+        } catch (IllegalArgumentException invalid) {
+            throw CommandFailure.usage(
+                    "--join: " + invalid.getMessage() + "; write it as 'weir cluster invite' prints it", invalid);
         }
         return Failures.ofKernel(
                 () -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
     }
 
-    /**
-     * Adds the error {@code shortage}, which says that the configuration is too large for the data path.
-     *
-     * <p>If the configuration already has errors, it is returned unchanged. Those errors are more useful: a starting
-     * node would report them first, and they may have line numbers.
-     */
-    private static Configuration refusedFor(String shortage, Configuration read) {
+    /** Adds the error that the data path is too small, unless there are errors that a node would report first. */
+    private static Configuration withShortageError(String shortage, Configuration read) {
         return read.refusals().isEmpty()
                 ? new Configuration(
                         read.desired(), List.of(shortage), read.warnings(), read.notes(), read.unusableFiles())
                 : read;
     }
 
-    private static Configuration warnedOfNames(Configuration read) {
+    private static Configuration withHostNameWarnings(Configuration read) {
         List<String> warnings = TrialPlan.shortageWithNames(read.desired()).stream()
                 .map(line -> "'weir run' would refuse it if each host name had an address of its own: " + line)
                 .toList();
@@ -228,13 +208,11 @@ public final class LocalServices implements CommandServices {
 
     @Override
     public List<String> missingOnHost(Desired desired) {
-        return Stream.of(
-                        programs(desired).stoppers(),
-                        programs(desired).losses(),
-                        HostRequirements.missing(desired),
-                        new ServiceChecks().obstacles(desired.settings()))
-                .flatMap(List::stream)
-                .toList();
+        List<String> missing = new ArrayList<>(programs(desired).stoppers());
+        missing.addAll(programs(desired).losses());
+        missing.addAll(HostRequirements.missing(desired));
+        missing.addAll(new ServiceChecks().obstacles(desired.settings()));
+        return missing;
     }
 
     @Override
@@ -250,14 +228,13 @@ public final class LocalServices implements CommandServices {
     @Override
     public List<String> stopsService(Path file, Desired desired) {
         ServiceChecks service = new ServiceChecks();
-        return service.runs(file)
-                ? Stream.of(
-                                programs(desired).stoppers(),
-                                HostRequirements.startupErrors(desired),
-                                service.startupErrors(file, desired.settings()))
-                        .flatMap(List::stream)
-                        .toList()
-                : List.of();
+        if (!service.runs(file)) {
+            return List.of();
+        }
+        List<String> errors = new ArrayList<>(programs(desired).stoppers());
+        errors.addAll(HostRequirements.startupErrors(desired));
+        errors.addAll(service.startupErrors(file, desired.settings()));
+        return errors;
     }
 
     @Override
@@ -291,7 +268,7 @@ public final class LocalServices implements CommandServices {
                             AdminServer::loadClasses,
                             Thread.ofPlatform().name("weir-warm-up").daemon()::start)
                     : CompletableFuture.completedFuture(null);
-            Node node = started(request);
+            Node node = startNode(request);
             classes.exceptionally(_ -> null).join(); // ignore errors: starting the admin server will raise them again
             if (!listWarnings.isEmpty()) {
                 node.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
@@ -303,7 +280,7 @@ public final class LocalServices implements CommandServices {
     }
 
     /** Starts the node. If host names do not resolve, the error gives their line numbers in the configuration file. */
-    private static Node started(RunRequest request) {
+    private static Node startNode(RunRequest request) {
         try {
             return Node.start(request.desired(), request.file());
         } catch (RefusedException refused) {
@@ -315,12 +292,8 @@ public final class LocalServices implements CommandServices {
             Map<String, String> wrong = new LinkedHashMap<>();
             file.hosts().forEach((path, host) -> {
                 if (refused.hosts().containsKey(host)) {
-                    wrong.put(
-                            path,
-                            refused.hosts().get(host)
-                                    + (TargetSource.parse(host).isPresent()
-                                            ? ""
-                                            : "; correct the name, or add it to DNS"));
+                    String advice = TargetSource.parse(host).isPresent() ? "" : "; correct the name, or add it to DNS";
+                    wrong.put(path, refused.hosts().get(host) + advice);
                 }
             });
             throw wrong.isEmpty()

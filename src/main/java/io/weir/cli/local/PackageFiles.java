@@ -11,10 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/**
- * Generates files for the Debian package at build time: the manual pages, the shell completion, and the list of
- * configuration keys that is appended to the default configuration file.
- */
+/** Generates a package's manual pages, shell completion and list of configuration keys at build time. */
 public final class PackageFiles {
 
     private PackageFiles() {}
@@ -40,15 +37,12 @@ public final class PackageFiles {
                         + ":listen :port is the key :port of the map at :listen.\n");
         KeyTable.all().forEach((heading, rows) -> {
             page.append(".SH ").append(heading).append('\n');
-            rows.forEach(row -> page.append(".TP\n\\fB")
-                    .append(ManualPages.text(row.key()))
-                    .append("\\fR\n")
-                    .append(ManualPages.text(row.meaning() + " (" + row.missing() + ")"))
-                    .append('\n'));
+            for (var row : rows) {
+                ManualPages.item(page, ManualPages.bold(row.key()), row.meaning() + " (" + row.missing() + ")");
+            }
         });
-        return page.append(
-                        ".SH FILES\n/etc/weir/weir.edn\n.br\n/usr/share/doc/weir/docs/configuration.md\n.SH SEE ALSO\n.BR weir (8)\n")
-                .toString();
+        return page + ".SH FILES\n/etc/weir/weir.edn\n.br\n/usr/share/doc/weir/docs/configuration.md\n"
+                + ".SH SEE ALSO\n.BR weir (8)\n";
     }
 
     /** Describes all configuration keys as an EDN comment, with one line per key. */
@@ -57,13 +51,10 @@ public final class PackageFiles {
         KeyTable.all().forEach((heading, rows) -> {
             text.append(";;\n;; ").append(heading).append('\n');
             int width = rows.stream().mapToInt(row -> row.key().length()).max().orElse(0);
-            rows.forEach(row -> text.append(";;   ")
-                    .append(row.key())
-                    .append(" ".repeat(width - row.key().length() + 2))
-                    .append(row.meaning().replace("`", ""))
-                    .append(" (")
-                    .append(row.missing().replace("`", ""))
-                    .append(")\n"));
+            for (var row : rows) {
+                String meaning = row.meaning() + " (" + row.missing() + ")";
+                text.append((";;   %-" + width + "s  %s\n").formatted(row.key(), meaning.replace("`", "")));
+            }
         });
         return text.toString();
     }

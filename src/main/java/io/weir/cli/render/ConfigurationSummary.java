@@ -25,23 +25,20 @@ public final class ConfigurationSummary {
         if (desired.proxies().isEmpty()) {
             return "no proxy, so nothing is forwarded";
         }
-        return desired.proxies().stream()
-                .map(proxy -> proxy.name() + " on "
-                        + (proxy.listen().interfaces().isEmpty()
-                                ? ""
-                                : String.join("+", proxy.listen().interfaces()) + " ")
-                        + address(proxy.listen()) + ":" + proxy.listen().portsText() + sniRoutes(proxy)
-                        + switch (proxy.option(ProxyOption.MODE)) {
-                            case NAT -> "";
-                            case FULL_NAT -> " in full NAT";
-                            case DSR -> " with direct return";
-                        })
-                .collect(Collectors.joining(", "));
+        return desired.proxies().stream().map(ConfigurationSummary::describe).collect(Collectors.joining(", "));
     }
 
-    private static String sniRoutes(Proxy proxy) {
+    private static String describe(Proxy proxy) {
+        Listen listen = proxy.listen();
+        String interfaces = listen.interfaces().isEmpty() ? "" : String.join("+", listen.interfaces()) + " ";
         int routes = proxy.sniRoutes().size();
-        return routes == 0 ? "" : " with " + Plural.of(routes, "SNI route");
+        return proxy.name() + " on " + interfaces + address(listen) + ":" + listen.portsText()
+                + (routes == 0 ? "" : " with " + Plural.of(routes, "SNI route"))
+                + switch (proxy.option(ProxyOption.MODE)) {
+                    case NAT -> "";
+                    case FULL_NAT -> " in full NAT";
+                    case DSR -> " with direct return";
+                };
     }
 
     /** Warns about wildcard listeners if IP forwarding is on, because they would also capture routed traffic. */

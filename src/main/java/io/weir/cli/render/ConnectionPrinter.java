@@ -22,15 +22,13 @@ public final class ConnectionPrinter {
     private final PrintWriter out;
     private final boolean json;
     private final Column vip = new Column("VIP", false, ConnectionView::vip);
-    private final Column proxy = new Column("PROXY", false, row -> row.proxy().orElse("-"))
-            .onlyIf(row -> row.proxy().isPresent());
+    private final Column proxy = optional("PROXY", ConnectionView::proxy);
     private final List<Column> columns = List.of(
             new Column("PROTO", false, row -> TextFormat.word(row.protocol())),
             new Column("CLIENT", false, ConnectionView::client),
             vip,
             proxy,
-            new Column("SOURCE", false, row -> row.source().orElse("-"))
-                    .onlyIf(row -> row.source().isPresent()),
+            optional("SOURCE", ConnectionView::source),
             new Column("TARGET", false, row -> row.target().orElse("-")),
             new Column("STATE", false, row -> TextFormat.word(row.state())),
             new Column("AGE s", true, row -> String.valueOf(row.ageSec())),
@@ -86,12 +84,15 @@ public final class ConnectionPrinter {
         this.json = json;
     }
 
+    private static Column optional(String heading, Function<ConnectionView, Optional<String>> value) {
+        return new Column(heading, false, row -> value.apply(row).orElse("-"))
+                .onlyIf(row -> value.apply(row).isPresent());
+    }
+
     private static Column bytes(String heading, Function<ConnectionView, Optional<Long>> counter) {
-        return new Column(
-                        heading,
-                        true,
-                        row -> counter.apply(row).map(TextFormat::count).orElse(""))
-                .onlyIf(row -> counter.apply(row).isPresent());
+        Function<ConnectionView, String> cell =
+                row -> counter.apply(row).map(TextFormat::count).orElse("");
+        return new Column(heading, true, cell).onlyIf(row -> counter.apply(row).isPresent());
     }
 
     public long printed() {
@@ -112,10 +113,7 @@ public final class ConnectionPrinter {
         return !out.checkError();
     }
 
-    /**
-     * Prints connections as JSON. A node with a newer Weir version may send unknown fields, which are printed too.
-     * Returns false if the output is closed.
-     */
+    /** Prints connections as JSON, including a newer node's unknown fields. Returns false if the output is closed. */
     public boolean printJson(Iterable<?> rows) {
         StringBuilder text = new StringBuilder();
         rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
@@ -154,11 +152,8 @@ public final class ConnectionPrinter {
 
     /** Prints table rows by copying their cells into an array of spaces, which is much faster than joining strings. */
     private void printLines(List<String[]> lines) {
-        char[] blank = " "
-                .repeat(Arrays.stream(shown)
-                        .mapToInt(column -> column.width + GAP)
-                        .sum())
-                .toCharArray();
+        int width = Arrays.stream(shown).mapToInt(column -> column.width + GAP).sum();
+        char[] blank = " ".repeat(width).toCharArray();
         char[] text = new char[lines.size() * blank.length];
         int end = 0;
         for (String[] cells : lines) {

@@ -3,7 +3,8 @@ package io.weir.cli.render;
 import io.weir.admin.views.TargetViews.DrainView;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Set;
+import java.util.TreeSet;
 
 public final class DrainRows {
 
@@ -28,10 +29,7 @@ public final class DrainRows {
         }
     }
 
-    /**
-     * Describes how many connections remain, using the highest count among these drains. Also names the peers that have
-     * not counted their connections yet.
-     */
+    /** Describes the highest connection count of these drains, and names the peers that are still counting. */
     public static String remaining(List<DrainView> drains) {
         long remaining =
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);
@@ -44,13 +42,10 @@ public final class DrainRows {
 
     /** The names of the peers that have not counted their connections yet; empty if all have. */
     private static String uncounted(List<DrainView> drains) {
-        return drains.stream()
-                .flatMap(drain -> (drain.uncountedPeerNames().isEmpty()
-                                ? drain.uncountedPeers()
-                                : drain.uncountedPeerNames())
-                        .stream())
-                .distinct()
-                .sorted()
-                .collect(Collectors.joining(", "));
+        Set<String> peers = new TreeSet<>();
+        for (DrainView drain : drains) {
+            peers.addAll(drain.uncountedPeerNames().isEmpty() ? drain.uncountedPeers() : drain.uncountedPeerNames());
+        }
+        return String.join(", ", peers);
     }
 }

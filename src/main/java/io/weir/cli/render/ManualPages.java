@@ -50,27 +50,15 @@ public record ManualPages(CommandLine program) {
     private String page(String name, CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
         StringBuilder page = new StringBuilder();
-        page.append(".TH ")
-                .append(name.toUpperCase(Locale.ROOT))
-                .append(" 8 \"\" \"")
-                .append(text(Version.text()))
-                .append("\"\n.SH NAME\n")
-                .append(name)
-                .append(" \\- ")
-                .append(text(summary(spec).replaceFirst("\\.$", "")))
-                .append("\n.SH SYNOPSIS\n.nh\n.ad l\n")
-                .append(text(synopsis(command)))
-                .append("\n.ad b\n.hy\n.SH DESCRIPTION\n")
-                .append(paragraphs(spec.usageMessage().description()));
+        page.append(".TH %s 8 \"\" \"%s\"\n".formatted(name.toUpperCase(Locale.ROOT), text(Version.text())));
+        page.append(".SH NAME\n%s \\- %s\n".formatted(name, text(summary(spec).replaceFirst("\\.$", ""))));
+        page.append(".SH SYNOPSIS\n.nh\n.ad l\n%s\n.ad b\n.hy\n".formatted(text(synopsis(command))));
+        page.append(".SH DESCRIPTION\n").append(paragraphs(spec.usageMessage().description()));
         section(page, "OPTIONS", spec.options().stream().filter(option -> !option.hidden()), ManualPages::names);
         section(page, "ARGUMENTS", spec.positionalParameters().stream(), ArgSpec::paramLabel);
         if (command == program) {
             page.append(".SH COMMANDS\n");
-            commands()
-                    .forEach(subcommand -> item(
-                            page,
-                            "\\fB" + text(subcommand.getCommandName()) + "\\fR",
-                            summary(subcommand.getCommandSpec())));
+            commands().forEach(child -> item(page, bold(child.getCommandName()), summary(child.getCommandSpec())));
         }
         if (spec.usageMessage().footer().length > 0) {
             page.append(".SH NOTES\n").append(paragraphs(spec.usageMessage().footer()));
@@ -81,19 +69,13 @@ public record ManualPages(CommandLine program) {
                     .map(line -> line.split(" {2}"))
                     .forEach(file -> item(page, "\\fI" + text(file[0]) + "\\fR", file[1]));
         }
-        return page.append(".SH SEE ALSO\n")
-                .append(seeAlso(command))
-                .append('\n')
-                .toString();
+        return page + ".SH SEE ALSO\n" + (command == program ? otherPages() : ".BR weir (8)") + "\n";
     }
 
-    private String seeAlso(CommandLine command) {
-        return command == program
-                ? ".BR weir.edn (5),\n"
-                        + commands()
-                                .map(subcommand -> ".BR " + text(name(subcommand)) + " (8)")
-                                .collect(Collectors.joining(",\n"))
-                : ".BR weir (8)";
+    private String otherPages() {
+        return commands()
+                .map(subcommand -> ".BR " + text(name(subcommand)) + " (8)")
+                .collect(Collectors.joining(",\n", ".BR weir.edn (5),\n", ""));
     }
 
     private static <T extends ArgSpec> void section(
@@ -101,12 +83,15 @@ public record ManualPages(CommandLine program) {
         List<T> all = arguments.toList();
         if (!all.isEmpty()) {
             page.append(".SH ").append(title).append('\n');
-            all.forEach(argument ->
-                    item(page, "\\fB" + text(name.apply(argument)) + "\\fR", String.join(" ", argument.description())));
+            all.forEach(argument -> item(page, bold(name.apply(argument)), String.join(" ", argument.description())));
         }
     }
 
-    private static void item(StringBuilder page, String name, String description) {
+    public static String bold(String plain) {
+        return "\\fB" + text(plain) + "\\fR";
+    }
+
+    public static void item(StringBuilder page, String name, String description) {
         page.append(".TP\n").append(name).append('\n').append(text(description)).append('\n');
     }
 
@@ -119,9 +104,10 @@ public record ManualPages(CommandLine program) {
         return command.getHelp().synopsis(0).replaceAll("\\s+", " ").strip();
     }
 
-    /** Returns the first line of a command's description. */
+    /** Returns the first paragraph of a command's description, on one line. */
     public static String summary(CommandSpec spec) {
-        return spec.usageMessage().description()[0].split("\n")[0];
+        String description = String.join("\n", spec.usageMessage().description());
+        return description.split("\n\n")[0].replace('\n', ' ').strip();
     }
 
     /** Formats paragraphs that are separated by empty lines. Indented lines, such as examples, keep their layout. */
@@ -139,7 +125,7 @@ public record ManualPages(CommandLine program) {
     }
 
     /** Escapes text for man(7), so that hyphens stay ASCII and no line is read as a roff request. */
-    public static String text(String plain) {
+    static String text(String plain) {
         String escaped = Ansi.OFF
                 .string(plain)
                 .replace("\\", "\\e")

@@ -11,6 +11,7 @@ import io.weir.admin.routes.StatusRoutes.VipView;
 import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.admin.views.PoolViews.PoolTargetView;
 import io.weir.admin.views.PoolViews.PoolView;
+import io.weir.admin.views.TargetViews.CircuitView;
 import io.weir.admin.views.TargetViews.DrainView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
@@ -32,12 +33,8 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         Supplier<PoolsView> summary = PoolSummary.request(node);
         Supplier<List<DrainView>> drains = node.getAsync("drains", NodeStatus::uncancelledDrains);
         Supplier<ClusterView> peers = node.getAsync("cluster/status", ClusterView.class);
-        return new NodeStatus(
-                node.address().url().toString(),
-                ViewReader.read(node.get("status"), StatusView.class),
-                summary.get(),
-                drains.get(),
-                peers.get());
+        StatusView status = node.get("status", StatusView.class);
+        return new NodeStatus(node.address().toString(), status, summary.get(), drains.get(), peers.get());
     }
 
     private static List<DrainView> uncancelledDrains(JsonParser parser) throws IOException {
@@ -47,8 +44,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
     /** Returns a note if the node uses VRRP but is not a master. The note explains why the node has no traffic. */
     public static Optional<String> backupNote(NodeClient node) {
         try {
-            List<VipView> vips =
-                    ViewReader.read(node.get("status"), StatusView.class).vips();
+            List<VipView> vips = node.get("status", StatusView.class).vips();
             return vips.isEmpty() || vips.stream().anyMatch(vip -> vip.role().equals("master"))
                     ? Optional.empty()
                     : Optional.of(
@@ -135,10 +131,8 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         out.println();
         PoolTables tables = new PoolTables(List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"));
         for (PoolView pool : summary.pools()) {
-            tables.add(
-                    PoolTables.title(pool.proxyName(), pool.source(), pool.sniHostname()),
-                    pool.targets(),
-                    NodeStatus::cells);
+            String title = PoolTables.title(pool.proxyName(), pool.source(), pool.sniHostname());
+            tables.add(title, pool.targets(), NodeStatus::cells);
         }
         tables.print(out);
         new Table("FAILED CONNECTIONS OF", "TARGET", "WHY", "CONNECTIONS")
@@ -150,16 +144,12 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
             out.println("these are totals since the last reboot or 'weir detach'");
             out.println("'weir connections --failed' lists the latest, and explains each reason");
         }
-        new Table("CIRCUIT OF", "PROXY", "STATE", "SINCE", "WHY")
-                .rows(
-                        summary.circuits(),
-                        row -> List.of(
-                                row.targetId(),
-                                row.proxyName(),
-                                TextFormat.word(row.state()),
-                                TextFormat.duration(row.sinceMs()),
-                                row.why()))
-                .printSection(out);
+        Table circuits = new Table("CIRCUIT OF", "PROXY", "STATE", "SINCE", "WHY");
+        for (CircuitView row : summary.circuits()) {
+            String since = TextFormat.duration(row.sinceMs());
+            circuits.row(row.targetId(), row.proxyName(), TextFormat.word(row.state()), since, row.why());
+        }
+        circuits.printSection(out);
         if (!drains.isEmpty()) {
             out.println();
             DrainRows.print(drains, out);
@@ -189,15 +179,11 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
                         node.sourceAnnouncements(),
                         row -> List.of(row.prefix(), row.announced() ? "yes" : "no", row.why()))
                 .printSection(out);
-        new Table("BGP SESSION", "NEIGHBOUR", "STATE", "ROUTES")
-                .rows(
-                        node.bgpSessions(),
-                        row -> List.of(
-                                row.name(),
-                                row.neighbor(),
-                                row.state(),
-                                row.exported().size()))
-                .printSection(out);
+        Table sessions = new Table("BGP SESSION", "NEIGHBOUR", "STATE", "ROUTES");
+        for (var row : node.bgpSessions()) {
+            sessions.row(row.name(), row.neighbor(), row.state(), row.exported().size());
+        }
+        sessions.printSection(out);
         new Table("SOURCE ADDRESS", "PROXY", "TARGETS", "WHY")
                 .rows(
                         node.sources(),

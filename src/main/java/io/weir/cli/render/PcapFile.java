@@ -14,16 +14,14 @@ import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.Set;
 
-/**
- * Writes Ethernet frames with comments as pcapng (draft-ietf-opsawg-pcapng). Nothing is buffered, so the file can be
- * read at any time.
- */
+/** Writes Ethernet frames as pcapng (draft-ietf-opsawg-pcapng), unbuffered so that the file is always readable. */
 public final class PcapFile implements AutoCloseable {
 
     private static final int SECTION = 0x0a0d0d0a;
     private static final int INTERFACE = 1;
     private static final int PACKET = 6;
     private static final int BYTE_ORDER = 0x1a2b3c4d;
+    private static final int VERSION_1_0 = 0x0001_0000;
     private static final short ETHERNET = 1;
     private static final short COMMENT = 1;
     private static final short FLAGS = 2;
@@ -36,16 +34,10 @@ public final class PcapFile implements AutoCloseable {
                 path,
                 Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        block(
-                SECTION,
-                ByteBuffer.allocate(16)
-                        .putInt(BYTE_ORDER)
-                        .putShort((short) 1)
-                        .putShort((short) 0)
-                        .putLong(-1));
-        block(
-                INTERFACE,
-                ByteBuffer.allocate(8).putShort(ETHERNET).putShort((short) 0).putInt(0));
+        ByteBuffer section = ByteBuffer.allocate(16);
+        block(SECTION, section.putInt(BYTE_ORDER).putInt(VERSION_1_0).putLong(-1));
+        ByteBuffer link = ByteBuffer.allocate(8);
+        block(INTERFACE, link.putShort(ETHERNET).putShort((short) 0).putInt(0));
     }
 
     /** Writes one frame. {@code head} is the captured start of the frame, and {@code length} is its full length. */
@@ -58,12 +50,8 @@ public final class PcapFile implements AutoCloseable {
                 .putInt(length)
                 .put(Arrays.copyOf(head, padded(head)));
         body.putShort(COMMENT).putShort((short) text.length).put(Arrays.copyOf(text, padded(text)));
-        block(
-                PACKET,
-                body.putShort(FLAGS)
-                        .putShort((short) 4)
-                        .putInt(isInbound ? 1 : 2)
-                        .putInt(0));
+        body.putShort(FLAGS).putShort((short) 4).putInt(isInbound ? 1 : 2);
+        block(PACKET, body.putInt(0)); // the end of the options
     }
 
     private static int padded(byte[] bytes) {
@@ -72,12 +60,8 @@ public final class PcapFile implements AutoCloseable {
 
     private void block(int type, ByteBuffer body) throws IOException {
         int length = body.capacity() + 12;
-        ByteBuffer block = ByteBuffer.allocate(length)
-                .putInt(type)
-                .putInt(length)
-                .put(body.flip())
-                .putInt(length)
-                .flip();
+        ByteBuffer block = ByteBuffer.allocate(length);
+        block.putInt(type).putInt(length).put(body.flip()).putInt(length).flip();
         while (block.hasRemaining()) {
             file.write(block);
         }

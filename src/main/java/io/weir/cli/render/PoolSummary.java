@@ -44,12 +44,10 @@ final class PoolSummary {
         Supplier<List<CircuitView>> circuits = node.getAsync("circuits", PoolSummary::unclosedCircuits);
         List<PoolView> pools = new ArrayList<>();
         for (List<TargetRow> rows : TargetRow.byPool(health.get()).values()) {
-            TargetRow first = rows.getFirst();
-            pools.add(new PoolView(
-                    first.proxyName(),
-                    first.health().source(),
-                    first.health().sniHostname(),
-                    rows.stream().map(row -> summary(row, traffic.get())).toList()));
+            TargetHealthView first = rows.getFirst().health();
+            List<PoolTargetView> targets =
+                    rows.stream().map(row -> summary(row, traffic.get())).toList();
+            pools.add(new PoolView(rows.getFirst().proxyName(), first.source(), first.sniHostname(), targets));
         }
         return new PoolsView(pools, traffic.get().failures(), circuits.get());
     }

@@ -31,11 +31,7 @@ final class PoolTables {
         return foundIn.isPresent() && !foundIn.get().equals(targetId) ? label + " from " + foundIn.get() : label;
     }
 
-    /**
-     * Adds a pool's table, unless the pool has no targets.
-     *
-     * @param cells returns a target's row, which starts with its {@link #label}; the last cell is wrapped
-     */
+    /** Adds a pool's table, unless it is empty. A row starts with the {@link #label}, and its last cell is wrapped. */
     <T> void add(String title, List<T> targets, Function<T, Object[]> cells) {
         if (targets.isEmpty()) {
             return;

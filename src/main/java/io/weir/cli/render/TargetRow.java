@@ -23,10 +23,7 @@ import java.util.function.Function;
 /** One target of a proxy or route, with its health. */
 public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health) {
 
-    /**
-     * Identifies a target's counters. It overrides equals and hashCode, because the versions that Java generates for a
-     * record are slow on their first call.
-     */
+    /** Identifies a target's counters. A record's generated equals and hashCode would be slow on their first call. */
     record Key(String proxyName, String targetId) {
         @Override
         public boolean equals(Object other) {
@@ -54,10 +51,7 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
         return new Key(proxyName, health.targetId());
     }
 
-    /**
-     * Flattens the response of {@code GET health} into one row per target. The rows stay JSON, so that {@code --json}
-     * also prints fields that newer nodes add.
-     */
+    /** Flattens {@code GET health} into one row per target. The rows stay JSON, to keep a newer node's fields. */
     public static JsonNode json(Iterable<JsonNode> health) {
         ArrayNode rows = JsonNodeFactory.instance.arrayNode();
         for (JsonNode json : health) {
@@ -99,12 +93,7 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
         return rows;
     }
 
-    /**
-     * Prints a table for each proxy and for each of its routes.
-     *
-     * @param headings the headings of the columns after the target
-     * @param cells returns the values of these columns; the last one is wrapped
-     */
+    /** Prints a table for each pool. {@code headings} and {@code cells} give the columns after the target. */
     public static void print(
             List<TargetRow> rows, PrintWriter out, List<String> headings, Function<TargetRow, List<?>> cells) {
         PoolTables tables = new PoolTables(headings);

@@ -1,14 +1,12 @@
 package io.weir.cli.render;
 
 import io.weir.cli.ControlCharacters;
+import io.weir.cli.ProcessOutput;
 import java.io.Console;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -40,7 +38,7 @@ public final class Terminal implements AutoCloseable {
     private Terminal(String before) {
         this.before = before;
         Runtime.getRuntime().addShutdownHook(restore);
-        stty(List.of("-icanon", "-echo", "min", "1"));
+        stty("-icanon", "-echo", "min", "1");
         out.print(ENTER_PAGE);
         Thread.ofPlatform().daemon().start(this::readKeys);
     }
@@ -54,28 +52,18 @@ public final class Terminal implements AutoCloseable {
         if (console == null || !console.isTerminal() || kind == null || kind.equals("dumb")) {
             return Optional.empty();
         }
-        return stty(List.of("-g")).map(Terminal::new);
+        return stty("-g").map(Terminal::new);
     }
 
-    private static Optional<String> stty(List<String> words) {
-        List<String> command = new ArrayList<>(List.of("stty"));
-        command.addAll(words);
-        try {
-            Process process = new ProcessBuilder(command)
-                    .redirectInput(Redirect.INHERIT)
-                    .redirectError(Redirect.DISCARD)
-                    .start();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
-            return process.onExit().join().exitValue() == 0 ? Optional.of(output) : Optional.empty();
-        } catch (IOException absent) {
-            return Optional.empty();
-        }
+    private static Optional<String> stty(String... arguments) {
+        ProcessBuilder stty = new ProcessBuilder("stty").redirectInput(Redirect.INHERIT);
+        stty.command().addAll(List.of(arguments));
+        return ProcessOutput.ifSuccessful(stty);
     }
 
     private void readKeys() {
-        InputStream in = System.in;
         try {
-            for (int key = in.read(); key >= 0; key = in.read()) {
+            for (int key = System.in.read(); key >= 0; key = System.in.read()) {
                 keys.add(key);
             }
         } catch (IOException gone) {
@@ -84,7 +72,7 @@ public final class Terminal implements AutoCloseable {
     }
 
     public Size size() {
-        return stty(List.of("size"))
+        return stty("size")
                 .map(text -> text.split(" "))
                 .filter(numbers -> numbers.length == 2 && !numbers[0].equals("0") && !numbers[1].equals("0"))
                 .map(numbers -> new Size(Integer.parseInt(numbers[1]), Integer.parseInt(numbers[0])))
@@ -109,7 +97,7 @@ public final class Terminal implements AutoCloseable {
     private void restore() {
         out.print(LEAVE_PAGE);
         out.flush();
-        stty(List.of(before));
+        stty(before);
     }
 
     @Override

@@ -47,10 +47,7 @@ public final class TextFormat {
         return millis.map(TextFormat::duration).orElse("-");
     }
 
-    /**
-     * Returns the name that the admin API uses for an enum constant. The constant is null if a newer node has sent a
-     * value that this version does not know. The result is then "?".
-     */
+    /** Returns a constant's name in the admin API, or "?" for null, which stands for a newer node's unknown value. */
     public static String word(@Nullable Enum<?> constant) {
         return constant == null ? "?" : ViewJson.kebab(constant);
     }

@@ -1,6 +1,5 @@
 package io.weir.cli.render;
 
-import io.weir.cli.render.TrafficCounters.Counters;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -24,13 +23,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
         double seconds = Math.max(1, now.nanos() - before.nanos()) / 1e9;
         Map<TargetRow.Key, TopRow> rows = LinkedHashMap.newLinkedHashMap(targets.size());
         for (TargetRow row : targets) {
-            rows.computeIfAbsent(
-                    row.key(),
-                    key -> TopRow.between(
-                            row,
-                            before.of(key).orElse(Counters.ZERO),
-                            now.of(key).orElse(Counters.ZERO),
-                            seconds));
+            rows.computeIfAbsent(row.key(), key -> TopRow.between(row, before.orZero(key), now.orZero(key), seconds));
         }
         Map<String, Long> failedBefore = before.failedWithoutTarget();
         Map<String, Double> unserved = new TreeMap<>();
@@ -82,29 +75,21 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
     }
 
     private static Table table(List<TopRow> rows) {
-        return new Table(
-                        "PROXY",
-                        "TARGET",
-                        "EFFECTIVE",
-                        "NEW/s",
-                        "FAIL/s",
-                        "ACTIVE",
-                        "PKT/s",
-                        "TO B/s",
-                        "FROM B/s",
-                        "WHY")
-                .rows(
-                        rows,
-                        row -> List.of(
-                                row.proxyName(),
-                                row.targetId(),
-                                row.effectiveWeight(),
-                                TextFormat.count(row.openedPerSec()),
-                                TextFormat.count(row.failedPerSec()),
-                                row.active(),
-                                TextFormat.count(row.packetsPerSec()),
-                                TextFormat.count(row.bytesToTargetPerSec()),
-                                TextFormat.count(row.bytesToClientPerSec()),
-                                row.reason()));
+        Table table = new Table(
+                "PROXY", "TARGET", "EFFECTIVE", "NEW/s", "FAIL/s", "ACTIVE", "PKT/s", "TO B/s", "FROM B/s", "WHY");
+        for (TopRow row : rows) {
+            table.row(
+                    row.proxyName(),
+                    row.targetId(),
+                    row.effectiveWeight(),
+                    TextFormat.count(row.openedPerSec()),
+                    TextFormat.count(row.failedPerSec()),
+                    row.active(),
+                    TextFormat.count(row.packetsPerSec()),
+                    TextFormat.count(row.bytesToTargetPerSec()),
+                    TextFormat.count(row.bytesToClientPerSec()),
+                    row.reason());
+        }
+        return table;
     }
 }

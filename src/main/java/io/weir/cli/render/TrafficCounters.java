@@ -13,29 +13,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The response of {@code GET traffic}, indexed by proxy and target. */
-public final class TrafficCounters {
+/**
+ * The response of {@code GET traffic}, indexed by proxy and target.
+ *
+ * @param nanos when the counters were read, by {@link System#nanoTime}
+ * @param failures the counts of failed connections; empty if the node's version is too old to send them
+ */
+public record TrafficCounters(long nanos, List<FailureView> failures, Map<TargetRow.Key, Counters> targets) {
+
+    public static final TrafficCounters NONE = new TrafficCounters(0, List.of(), Map.of());
 
     /** The part of the response that commands print. */
     record Response(List<TargetTrafficView> targets, List<FailureView> failures) {}
 
-    /**
-     * @param opened the number of connections since the counters started
-     * @param failed the number of failed connections
-     */
+    /** {@code opened} and {@code failed} are total numbers of connections. */
     record Counters(long opened, VolumeView volume, long failed) {
         static final Counters ZERO = new Counters(0, new VolumeView(0, 0, 0, 0, 0, 0), 0);
     }
 
-    private final long nanos;
-    private final List<FailureView> failures;
-    private final Map<TargetRow.Key, Counters> targets;
-
-    /** @param nanos when the counters were read, by {@link System#nanoTime} */
     TrafficCounters(long nanos, Response response) {
-        this.nanos = nanos;
-        this.failures = response.failures();
-        this.targets = HashMap.newHashMap(response.targets().size());
+        this(nanos, response.failures(), HashMap.newHashMap(response.targets().size()));
         for (TargetTrafficView row : response.targets()) {
             targets.put(
                     new TargetRow.Key(row.proxyName(), row.targetId()), new Counters(row.opened(), row.volume(), 0));
@@ -51,18 +48,13 @@ public final class TrafficCounters {
         return new TrafficCounters(System.nanoTime(), ViewReader.parse(parser, Response.class));
     }
 
-    long nanos() {
-        return nanos;
-    }
-
-    /** Returns the counts of failed connections. The list is empty if the node's version is too old to send them. */
-    List<FailureView> failures() {
-        return failures;
-    }
-
     /** Empty if the target has no counters, for example because its host name is unresolved. */
     Optional<Counters> of(TargetRow.Key target) {
         return Optional.ofNullable(targets.get(target));
+    }
+
+    Counters orZero(TargetRow.Key target) {
+        return targets.getOrDefault(target, Counters.ZERO);
     }
 
     /** For each proxy, the number of connections that failed before a target was chosen. */

@@ -34,10 +34,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /**
-     * Starts with an empty version of each interface drop-in that an earlier {@code weir setup} wrote. The empty
-     * version has only the header comment, so the old addresses are dropped from the file.
-     */
+    /** Starts with an empty version of each interface drop-in of an earlier setup, which drops its old addresses. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -54,8 +51,7 @@ final class NetworkdDropIns {
                 .lines()
                 .flatMap(NetworkdDropIns::interfacesIn)
                 .distinct()
-                // KeepConfiguration=static is not enough. With it, systemd 252 still removes IPv6 VIPs, because
-                // keepalived marks them as deprecated.
+                // With KeepConfiguration=static, systemd 252 removes IPv6 VIPs, which keepalived marks as deprecated.
                 .forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
     }
 
@@ -67,11 +63,7 @@ final class NetworkdDropIns {
                 .mapToObj(words::get);
     }
 
-    /**
-     * Tells networkd to add these addresses. This is only for a node that does not use keepalived.
-     *
-     * @param addresses each in the form {@code ADDRESS/BITS dev INTERFACE}
-     */
+    /** Tells networkd to add addresses of the form {@code ADDRESS/BITS dev INTERFACE}. Not for use with keepalived. */
     void add(List<String> addresses) {
         for (String line : addresses) {
             String[] words = line.split(" ", 3);

@@ -65,24 +65,15 @@ public final class SetupFiles {
         this(etc, setup.configuration(), Optional.of(setup), Optional.empty(), serviceGroup);
     }
 
-    /**
-     * Prepares the files for joining a cluster.
-     *
-     * @param setup supplies the keepalived and BIRD files; if it is empty, those files are not written
-     */
+    /** Prepares the files for joining a cluster. Without a setup, there are no keepalived and BIRD files. */
     public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
         this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }
 
     private SetupFiles(
             Path etc, String configuration, Optional<Setup> setup, Optional<String> keys, String serviceGroup) {
-        this(
-                etc,
-                configuration,
-                setup.flatMap(Setup::keepalived),
-                setup.flatMap(Setup::peer).isPresent(),
-                keys,
-                serviceGroup);
+        boolean hasPeer = setup.flatMap(Setup::peer).isPresent();
+        this(etc, configuration, setup.flatMap(Setup::keepalived), hasPeer, keys, serviceGroup);
         setup.flatMap(Setup::bird).ifPresent(text -> {
             drafts.add(new Draft(SetupHost.birdFile(etc), text));
             dropIns.keepRoutes();
@@ -128,11 +119,14 @@ public final class SetupFiles {
         return this;
     }
 
+    public static String copyKeyringCommand(Path etc, IpAddress peer) {
+        return "  scp -p " + etc.resolve("weir/keyring") + " root@" + peer.beforePort() + ":/etc/weir/";
+    }
+
     /** Whether the keyring is unreadable for the service's group, for example after root copied the file here. */
     private static boolean isKeyringDenied(Path file, String serviceGroup) {
         try {
-            GroupPrincipal group =
-                    file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(serviceGroup);
+            GroupPrincipal group = SetupHost.group(serviceGroup);
             PosixFileAttributes attributes = Files.readAttributes(file, PosixFileAttributes.class);
             return !attributes.group().equals(group)
                     || !attributes.permissions().contains(PosixFilePermission.GROUP_READ);
@@ -141,11 +135,7 @@ public final class SetupFiles {
         }
     }
 
-    /**
-     * Validates the new configuration as {@code weir check} does.
-     *
-     * @throws CommandFailure if the configuration has errors
-     */
+    /** Validates the new configuration as {@code weir check} does, and throws {@link CommandFailure} on errors. */
     public void requireValid(CommandServices services) {
         Draft configuration = drafts.getFirst();
         Path trial = null;
@@ -161,7 +151,7 @@ public final class SetupFiles {
                 throw new CommandFailure(ExitCode.USAGE, errors);
             }
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILED, "cannot write a temporary file: " + e.getMessage(), e);
+            throw CommandFailure.failed("cannot write a temporary file: " + e.getMessage(), e);
         } finally {
             if (trial != null) {
                 trial.toFile().delete();
@@ -180,10 +170,7 @@ public final class SetupFiles {
         }
     }
 
-    /**
-     * Returns an error message for each source NAT address that is also a backend's address. The VRRP master announces
-     * its source addresses by ARP, so that backend would become unreachable.
-     */
+    /** Reports source addresses that belong to a backend. The VRRP master's ARP would make that backend unreachable. */
     private Stream<String> sourcesOfBackends(Desired desired) {
         return desired.proxies().stream()
                 .filter(_ -> servesImportedFile())
@@ -201,6 +188,7 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
+        Path file = drafts.getFirst().path();
         if (servesImportedFile()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }
@@ -211,31 +199,24 @@ public final class SetupFiles {
                     && !proxy.sourceAddresses(desired.settings()).containsAll(defaultSources)) {
                 warnings.add("warning: --source-address does not apply to " + proxy.name()
                         + (proxy.translatesSource()
-                                ? ", which has its own :source-addresses: remove them from "
-                                        + drafts.getFirst().path()
+                                ? ", which has its own :source-addresses: remove them from " + file
                                 : ", which does not use full NAT"));
             }
             Stream.concat(proxy.listen().addresses().stream(), proxy.sourceAddresses(desired.settings()).stream())
                     .filter(fixedAddresses::contains)
                     .distinct()
-                    .forEach(address -> warnings.add("warning: " + proxy.name() + " uses " + address
-                            + ", a fixed address of this host. With --shared, the other host adds it too while it is the master."
-                            + " Before the start, replace it in "
-                            + drafts.getFirst().path()
+                    .forEach(address -> warnings.add("warning: " + proxy.name() + " uses " + address + ", a fixed"
+                            + " address of this host. With --shared, the other host adds it too while it is the master."
+                            + " Before the start, replace it in " + file
                             + " with a free address, or set up without --shared"));
         }
         if (!desired.proxies().isEmpty() && services.hasStoredRevision(desired.settings())) {
-            warnings.add(
-                    "warning: this host has stored revisions, so the node starts with the last of them, and not with the proxies of the new file."
-                            + " To serve these, run after the start: weir apply "
-                            + drafts.getFirst().path());
+            warnings.add("warning: this host has stored revisions, so the node starts with the last of them, and not"
+                    + " with the proxies of the new file. To serve these, run after the start: weir apply " + file);
         }
     }
 
-    /**
-     * Returns warnings about the new configuration, for example that a stored revision will override the file. Call
-     * {@link #requireValid} first.
-     */
+    /** Returns the warnings that {@link #requireValid} has found. */
     public List<String> warnings() {
         return List.copyOf(warnings);
     }
@@ -245,10 +226,9 @@ public final class SetupFiles {
     }
 
     private Stream<Draft> changed() {
-        return Stream.concat(
-                        drafts.stream(),
-                        dropIns.files().entrySet().stream().map(file -> new Draft(file.getKey(), file.getValue())))
-                .filter(Draft::isChanged);
+        List<Draft> all = new ArrayList<>(drafts);
+        dropIns.files().forEach((path, text) -> all.add(new Draft(path, text)));
+        return all.stream().filter(Draft::isChanged);
     }
 
     /** Returns one line for each file that changes. */
@@ -270,9 +250,8 @@ public final class SetupFiles {
 
     private List<String> withKeyring(String prefix, List<String> lines) {
         if (needsKey) {
-            lines.add(prefix
-                    + keyring
-                    + (keys.isPresent() ? ": the keys of the cluster" : ": a new key, which all load balancers need"));
+            String content = keys.isPresent() ? "the keys of the cluster" : "a new key, which all load balancers need";
+            lines.add(prefix + keyring + ": " + content);
         }
         if (isKeyringDenied) {
             lines.add("    " + keyring + ": unchanged, but made readable for the service");
@@ -292,7 +271,7 @@ public final class SetupFiles {
             }
             return diff.inputReader(StandardCharsets.UTF_8).readAllLines();
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILED, "cannot run diff: install diffutils", e);
+            throw CommandFailure.failed("cannot run diff: install diffutils", e);
         }
     }
 
@@ -300,7 +279,7 @@ public final class SetupFiles {
         try {
             return Files.readString(keyring);
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILED, "cannot read " + keyring + ": run it as root", e);
+            throw CommandFailure.failed("cannot read " + keyring + ": run it as root", e);
         }
     }
 

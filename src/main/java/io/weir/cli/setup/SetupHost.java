@@ -1,7 +1,7 @@
 package io.weir.cli.setup;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
+import io.weir.cli.ProcessOutput;
 import io.weir.config.setup.Network;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
@@ -15,17 +15,19 @@ import io.weir.model.IpAddress;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.Reachability;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.GroupPrincipal;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -69,10 +71,7 @@ public final class SetupHost implements Network {
         }
     }
 
-    /**
-     * Whether a host answers for this address right now. The neighbour cache alone cannot tell, because it may still
-     * list a VIP that no host has any more.
-     */
+    /** Probes the address, because the neighbour cache may still list a VIP that no host has any more. */
     @Override
     public boolean isAnswered(IpAddress address, String interfaceName) {
         int index = NetworkInterfaces.index(interfaceName).orElse(0);
@@ -80,15 +79,14 @@ public final class SetupHost implements Network {
             Supplier<Optional<Neighbours.Entry>> entry = () -> neighbours.all().stream()
                     .filter(one -> one.interfaceIndex() == index && Arrays.equals(one.address(), address.bytes()))
                     .findFirst();
-            Optional<Neighbours.Entry> cached = entry.get();
-            if (cached.filter(one -> one.isFixed() || one.isManaged() || one.isLearned())
-                    .isPresent()) {
+            Neighbours.Entry cached = entry.get().orElse(null);
+            if (cached != null && (cached.isFixed() || cached.isManaged() || cached.isLearned())) {
                 // Do not probe a permanent entry, or one that the kernel or a program keeps up to date. A probe would
                 // turn it into an ordinary dynamic entry.
-                return cached.get().confirmed().isPresent();
+                return cached.confirmed().isPresent();
             }
-            if (cached.filter(one -> !one.isUnresolved()).isPresent()) {
-                neighbours.probe(index, address.bytes(), cached.get().protocol());
+            if (cached != null && !cached.isUnresolved()) {
+                neighbours.probe(index, address.bytes(), cached.protocol());
             } else {
                 neighbours.use(index, address.bytes());
             }
@@ -103,12 +101,8 @@ public final class SetupHost implements Network {
         } catch (KernelException failed) {
             // EPERM is expected: only root can probe a neighbour, but other users may run "weir setup --dry-run" too.
             if (failed.errno() != Errno.EPERM) {
-                LoggerFactory.getLogger(SetupHost.class)
-                        .warn(
-                                "cannot check whether another host on {} has {}, so check that yourself: {}",
-                                interfaceName,
-                                address,
-                                failed.getMessage());
+                String warning = "cannot check whether another host on {} has {}, so check that yourself: {}";
+                LoggerFactory.getLogger(SetupHost.class).warn(warning, interfaceName, address, failed.getMessage());
             }
             return false;
         }
@@ -143,10 +137,7 @@ public final class SetupHost implements Network {
         return etc.resolve(isInEtc ? "bird.conf" : "bird/bird.conf");
     }
 
-    /**
-     * Whether this is BIRD's configuration directory: named bird and owned by the user bird, like Debian's /etc/bird.
-     * It is the only directory of another user that Weir writes to.
-     */
+    /** Debian's /etc/bird belongs to the user bird. It is the only directory of another user that Weir writes to. */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
@@ -162,13 +153,9 @@ public final class SetupHost implements Network {
     public static Optional<String> run(List<String> command) {
         String name = String.join(" ", command);
         try {
-            Process process =
-                    new ProcessBuilder(command).redirectErrorStream(true).start();
-            process.getOutputStream().close();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return process.onExit().join().exitValue() == 0
-                    ? Optional.empty()
-                    : Optional.of(name + ": " + output.strip().replace('\n', ' '));
+            ProcessOutput output = ProcessOutput.of(new ProcessBuilder(command).redirectErrorStream(true));
+            String error = name + ": " + output.text().replace('\n', ' ');
+            return output.succeeded() ? Optional.empty() : Optional.of(error);
         } catch (IOException absent) {
             return Optional.of(name + ": " + absent.getMessage());
         }
@@ -219,10 +206,7 @@ public final class SetupHost implements Network {
             }
             OwnFiles.replace(file, text, "rw-r-----");
             try {
-                Files.setAttribute(
-                        file,
-                        "posix:group",
-                        file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(SERVICE_GROUP));
+                Files.setAttribute(file, "posix:group", group(SERVICE_GROUP));
                 // Set the mode explicitly, because replace() keeps the old file's mode, which may be stricter.
                 Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
             } catch (UserPrincipalNotFoundException noPackage) {
@@ -231,15 +215,18 @@ public final class SetupHost implements Network {
         });
     }
 
+    static GroupPrincipal group(String name) throws IOException {
+        return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByGroupName(name);
+    }
+
     /** Reads a file that setup wrote. Returns empty if it does not exist. */
     static Optional<List<String>> readLines(Path file) {
         try {
             return Optional.of(Files.readAllLines(file));
-        } catch (NoSuchFileException none) {
+        } catch (NoSuchFileException absent) {
             return Optional.empty();
         } catch (IOException unreadable) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
+            throw CommandFailure.failed(
                     "cannot read " + file + ": run the command as root, or remove the file if it is damaged",
                     unreadable);
         }
@@ -258,13 +245,9 @@ public final class SetupHost implements Network {
         try {
             action.run();
         } catch (IOException e) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "cannot write " + file + ": "
-                            + Optional.ofNullable(e.getMessage()).orElse(e.toString())
-                            + (isDiskFull(file) ? "; free some disk space" : "; run it as root")
-                            + ", or choose another directory with --etc",
-                    e);
+            String error = "cannot write " + file + ": " + Objects.requireNonNullElse(e.getMessage(), e.toString());
+            String advice = isDiskFull(file) ? "free some disk space" : "run it as root";
+            throw CommandFailure.failed(error + "; " + advice + ", or choose another directory with --etc", e);
         }
     }
 }

@@ -153,10 +153,8 @@ public final class SetupQuestions {
 
     private Optional<Refusal> refusal(Consumer<Setup> check) {
         if (peer().isEmpty() && !isUnset(Part.GATEWAYS)) {
-            return Optional.of(new Refusal(
-                    List.of(
-                            "--gateway is only for a pair: add the other load balancer with --peer, or remove --gateway"),
-                    List.of(Part.PEER)));
+            String error = "--gateway is only for a pair: add the other load balancer with --peer, or remove --gateway";
+            return Optional.of(new Refusal(List.of(error), List.of(Part.PEER)));
         }
         try {
             check.accept(Setup.of(request(), services.network()));
@@ -174,8 +172,8 @@ public final class SetupQuestions {
 
     private void requireReadableOption(Part part) {
         Question question = Question.of(part);
-        question.error(words(part)).ifPresent(why -> {
-            throw CommandFailure.usage(question.option() + ": " + why);
+        question.error(words(part)).ifPresent(error -> {
+            throw CommandFailure.usage(question.option() + ": " + error);
         });
     }
 
@@ -183,10 +181,7 @@ public final class SetupQuestions {
         return options.getOrDefault(part, List.of()).isEmpty();
     }
 
-    /**
-     * Whether to prompt for this value again after an error. True for any value that the user entered at a prompt. Also
-     * true for an automatically chosen network interface, if the user has answered at least one prompt.
-     */
+    /** Whether to ask again after an error: for an answer, or for the detected interface if the user gave answers. */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
     }
@@ -220,19 +215,12 @@ public final class SetupQuestions {
         }
     }
 
-    /**
-     * Creates the error for EOF on stdin. If the input ended before the first answer, the error names the command-line
-     * option that is missing.
-     */
+    /** Creates the error for EOF on stdin. Before the first answer, the error names the missing option. */
     private CommandFailure unanswered(Question question) {
-        Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
-        return CommandFailure.usage("nothing was set up: "
-                + (answers.isEmpty()
-                        ? missing.option() + " is missing"
-                                + (missing.option().equals("--gateway")
-                                        ? "; with --mode full-nat a pair needs none"
-                                        : "")
-                        : "the input has ended"));
+        String missing = question.defaults().isEmpty() ? question.option() : "--target";
+        String hint = missing.equals("--gateway") ? "; with --mode full-nat a pair needs none" : "";
+        String reason = answers.isEmpty() ? missing + " is missing" + hint : "the input has ended";
+        return CommandFailure.usage("nothing was set up: " + reason);
     }
 
     private SetupRequest request() {
@@ -271,9 +259,7 @@ public final class SetupQuestions {
     }
 
     private static Optional<IpAddress> peer(String word) {
-        return Optional.of(word.strip())
-                .filter(text -> !text.matches("(?i)|none|no|n"))
-                .map(SetupQuestions::address);
+        return word.strip().matches("(?i)|none|no|n") ? Optional.empty() : Optional.of(address(word.strip()));
     }
 
     /** Parses an address. Gives a specific error if it has a prefix length, as when pasted from {@code ip address}. */

@@ -3,7 +3,6 @@ package io.weir.cli.setup;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
-import io.weir.cli.ExitCode;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -28,10 +27,7 @@ final class SetupRecord {
 
     private static final String HEADER = "weir-setup 1";
 
-    /**
-     * The only files that {@code --undo} may touch. The command runs as root, so this list limits the harm that a
-     * forged setup record could do.
-     */
+    /** The only files that {@code --undo} may touch. It runs as root, so this limits the harm of a forged record. */
     private static final String FILES =
             "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|(?:bird/)?bird\\.conf|"
                     + NetworkdDropIns.PATHS + ")";
@@ -81,8 +77,7 @@ final class SetupRecord {
     }
 
     private CommandFailure damaged(int line) {
-        return new CommandFailure(
-                ExitCode.FAILED,
+        return CommandFailure.failed(
                 file() + ":" + line + ": this version of Weir cannot read that line, so nothing was changed:"
                         + " remove the file, and restore the copies that end with .old by hand if you want to go back");
     }

@@ -42,17 +42,13 @@ public final class SetupUndo {
         this.services = services;
         this.record = SetupRecord.read(etc);
         if (!Files.exists(record.file())) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "nothing to undo, because " + record.file() + " does not exist."
-                            + " Earlier versions of weir setup kept only copies that end with .old: restore those by hand");
+            throw CommandFailure.failed("nothing to undo, because " + record.file() + " does not exist."
+                    + " Earlier versions of weir setup kept only copies that end with .old: restore those by hand");
         }
         record.copies().forEach((file, copy) -> {
             if (copy.isPresent() && !Files.exists(copy.get())) {
-                throw new CommandFailure(
-                        ExitCode.FAILED,
-                        "nothing was changed, because " + copy.get() + " is missing: put the earlier " + file
-                                + " there, or remove its line from " + record.file());
+                throw CommandFailure.failed("nothing was changed, because " + copy.get()
+                        + " is missing: put the earlier " + file + " there, or remove its line from " + record.file());
             }
         });
         this.staleState = findStaleState();
@@ -76,8 +72,7 @@ public final class SetupUndo {
                 stale.addAll(files.services());
             }
         });
-        // If the undo restores or removes keepalived.conf, discard the stored VRRP roles. keepalived reports them again
-        // when it starts.
+        // The stored VRRP roles belong to the current keepalived.conf. keepalived reports new ones when it starts.
         if (record.copies().containsKey(fileOf("keepalived"))) {
             stale.add(files.roles());
         }
@@ -222,8 +217,7 @@ public final class SetupUndo {
                 Files.move(copy.get(), file, StandardCopyOption.ATOMIC_MOVE);
             }
         } catch (IOException failed) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
+            throw CommandFailure.failed(
                     "cannot restore " + file + " (" + failed.getMessage()
                             + "), and services may be stopped: run the command again as root",
                     failed);

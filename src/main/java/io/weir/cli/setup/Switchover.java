@@ -59,8 +59,7 @@ public final class Switchover {
         imported.remarks().forEach(out::println);
         out.flush();
         if (imported.breaks()) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
+            throw CommandFailure.failed(
                     "nothing was written, because something would break: remove those lines from a copy of " + file
                             + ", or edit the output of 'weir import' by hand");
         }
@@ -71,11 +70,7 @@ public final class Switchover {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    /**
-     * Checks that the source addresses are free and can move with the VIPs, and returns warnings.
-     *
-     * @throws CommandFailure if an address is unusable
-     */
+    /** Requires that the source addresses are free and can move with the VIPs. Returns warnings. */
     public List<String> checkSources(List<IpAddress> sources, Optional<IpAddress> peer) {
         sources.forEach(source -> requireMovable(source, peer));
         List<IpAddress> taken = sources.stream()
@@ -107,12 +102,8 @@ public final class Switchover {
         settings.put("admin-api", "{:enabled true :api-key-file \"/etc/weir/api-key\"}");
         vrrp.flatMap(VrrpFile::notifyFifo).ifPresent(fifo -> settings.put("vrrp-notify-fifo", fifo));
         if (!sources.isEmpty()) {
-            settings.put(
-                    "source-addresses",
-                    sources.stream()
-                            .distinct()
-                            .map(IpAddress::toString)
-                            .collect(Collectors.joining("\" \"", "[\"", "\"]")));
+            Stream<String> quoted = sources.stream().distinct().map(source -> "\"" + source + "\"");
+            settings.put("source-addresses", quoted.collect(Collectors.joining(" ", "[", "]")));
         }
         if (isShared) {
             settings.put("revisions", "true");
@@ -121,13 +112,9 @@ public final class Switchover {
                 "cluster",
                 "{:enabled true :bind-address :auto :seeds [%s] :keyring-file \"/etc/weir/keyring\"}"
                         .formatted(seeds(other))));
-        return files(
-                imported.configuration(settings),
-                peer.isPresent(),
-                Optional.empty(),
-                peer.filter(_ -> isShared && vrrp.isPresent())
-                        .map(this::fixedAddresses)
-                        .orElse(List.of()));
+        boolean sharesVips = peer.isPresent() && isShared && vrrp.isPresent();
+        List<IpAddress> fixed = sharesVips ? fixedAddresses(peer.get()) : List.of();
+        return files(imported.configuration(settings), peer.isPresent(), Optional.empty(), fixed);
     }
 
     /**
@@ -155,12 +142,7 @@ public final class Switchover {
                         + " cannot move with the VIPs: name a free address in this host's subnet towards the servers");
     }
 
-    /**
-     * Returns this host's static addresses: all of its addresses except keepalived's VIPs and the cluster address.
-     *
-     * <p>A static address is unsafe to use as a VIP. The script {@code weir-vips}, which keepalived runs, would add the
-     * address on the peer too, so both hosts would have it.
-     */
+    /** Returns this host's addresses, except keepalived's VIPs and the cluster address. */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         Optional<IpAddress> inCluster = network.addressTowards(peer, vrrpAddresses);
         return network.addresses().stream()
@@ -202,8 +184,7 @@ public final class Switchover {
                         "When Weir runs here, 'weir cluster invite' prints the command for the other host. Add --from FILE to it.")
                 : steps(
                         "Give the other host the key, and set it up with the same options, but with this one as its --peer:",
-                        "  scp -p " + etc.resolve("weir/keyring") + " root@"
-                                + peer.get().beforePort() + ":/etc/weir/");
+                        SetupFiles.copyKeyringCommand(etc, peer.get()));
     }
 
     public List<String> stepsAfterJoining() {

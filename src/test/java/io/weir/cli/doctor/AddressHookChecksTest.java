@@ -17,8 +17,8 @@ class AddressHookChecksTest {
     @CsvSource({"/bin/sh, 0", "/no/such/hook, 1", "/etc/passwd, 1", "/etc, 1"})
     void the_doctor_complains_if_the_address_hook_is_missing_or_not_executable(String program, int problems) {
         Settings withoutHook = Settings.DEFAULT.withCommands(Map.of("cloud", List.of(program, "argument")));
-        assertThat(AddressHookChecks.examine(withoutHook)).isEmpty();
-        assertThat(Finding.texts(AddressHookChecks.examine(withoutHook.withAddressHook(Optional.of("cloud")))))
+        assertThat(HostRequirements.addressHook(withoutHook)).isEmpty();
+        assertThat(Finding.texts(HostRequirements.addressHook(withoutHook.withAddressHook(Optional.of("cloud")))))
                 .hasSize(problems)
                 .allMatch(text -> text.contains(program + " is missing or not executable"));
     }
