@@ -9,25 +9,18 @@ final class BucketRequests {
     /** The hash buckets in which this node's copy of the peer's flows is wrong or incomplete. */
     private final BitSet wanted = new BitSet();
 
-    /**
-     * Schedules when to ask the peer to resend the flows that did not fit into this node's replica table. The request
-     * is sent only when the table has room again.
-     */
+    /** The retry timer for flows that did not fit into the replica table. A retry also waits for free space. */
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * Schedules when to ask the peer to resend contested flows. A flow is contested if both nodes forward it.
-     *
-     * <p>When the resent flow arrives, this node gives up its own copy, but only if that copy has seen no packet for
-     * 2 s. The first request therefore waits slightly more than 2 s.
+     * The retry timer for contested flows, which both nodes forward. This node gives up a resent flow only if its own
+     * copy has seen no packet for 2 s, so the first retry waits slightly longer than that.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
     /**
-     * The hash buckets that this node must resend to the peer, because they contain a flow that both nodes forward.
-     *
-     * <p>A flow has a different bucket number on each node, because each node hashes with its own key. This set uses
-     * this node's numbers. {@link #contested} uses the peer's numbers.
+     * The buckets of the contested flows, as numbered by this node. {@link #contested} has the peer's numbers, which
+     * differ because each node hashes with its own key.
      */
     private BitSet contestedHere = new BitSet();
 
@@ -40,21 +33,21 @@ final class BucketRequests {
         private static final long MAX_DELAY_NANOS = Duration.ofSeconds(160).toNanos();
 
         private final BitSet buckets = new BitSet();
-        private final long shortest;
+        private final long minDelay;
         private BitSet last = new BitSet();
-        private long pause;
+        private long delay;
         private long due;
 
-        Backoff(Duration shortest) {
-            this.shortest = shortest.toNanos();
-            this.pause = this.shortest;
+        Backoff(Duration minDelay) {
+            this.minDelay = minDelay.toNanos();
+            this.delay = this.minDelay;
         }
 
         void add(long fingerprint, long now) {
             int bucket = FlowFingerprint.bucket(fingerprint);
             if (!buckets.get(bucket)) {
-                long then = now + (last.get(bucket) ? pause : shortest);
-                due = buckets.isEmpty() ? then : Math.min(due, then);
+                long retryAt = now + (last.get(bucket) ? delay : minDelay);
+                due = buckets.isEmpty() ? retryAt : Math.min(due, retryAt);
                 buckets.set(bucket);
             }
         }
@@ -66,7 +59,7 @@ final class BucketRequests {
                 buckets.andNot(sent);
                 BitSet fresh = (BitSet) taken.clone();
                 fresh.andNot(last);
-                pause = fresh.isEmpty() ? Math.min(pause * 2, MAX_DELAY_NANOS) : shortest * 2;
+                delay = fresh.isEmpty() ? Math.min(delay * 2, MAX_DELAY_NANOS) : minDelay * 2;
                 last = taken;
             }
         }
@@ -106,10 +99,10 @@ final class BucketRequests {
         contested.granted(buckets);
     }
 
-    /** Returns the hash buckets to request now. {@code room} is true if there is space for more of the peer's flows. */
-    BitSet due(long now, boolean room) {
+    /** Returns the hash buckets to request now. {@code hasRoom} is true if there is space for more of the peer's flows. */
+    BitSet due(long now, boolean hasRoom) {
         BitSet due = (BitSet) wanted.clone();
-        if (room && refused.isDue(now)) {
+        if (hasRoom && refused.isDue(now)) {
             due.or(refused.buckets);
         }
         if (contested.isDue(now)) {
@@ -118,10 +111,7 @@ final class BucketRequests {
         return due;
     }
 
-    /**
-     * Returns the hash buckets that this node must resend to the peer, and then forgets them. Each bucket has a flow
-     * that both nodes forward. The result is empty until the timer {@link #contested} is due.
-     */
+    /** Once {@link #contested} is due, returns and forgets the buckets that this node must resend to the peer. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

@@ -1,5 +1,11 @@
 package io.weir.flow;
 
+import static io.weir.flow.ChangesWriter.CLOSED;
+import static io.weir.flow.ChangesWriter.CLOSE_FLAGS;
+import static io.weir.flow.ChangesWriter.DIRECT;
+import static io.weir.flow.ChangesWriter.SPLICED;
+import static io.weir.flow.ChangesWriter.TRANSLATED;
+import static io.weir.flow.ChangesWriter.TUNNEL;
 import static io.weir.flow.Frames.require;
 
 import io.weir.flow.ChangesWriter.Listener;
@@ -30,49 +36,35 @@ final class ChangesReader {
 
     private static Listener listener(ByteBuffer frame) {
         int bits = Frames.flags(frame, ChangesWriter.UDP | ChangesWriter.V6);
-        Flow.Peer vip = new Flow.Peer(address(frame, (bits & ChangesWriter.V6) != 0), frame.getChar());
+        Flow.Peer vip = peer(frame, family(bits));
         String proxy = Frames.text(frame, 255);
         require(PROXY.matcher(proxy).matches(), "invalid proxy name");
         return new Listener((bits & ChangesWriter.UDP) != 0 ? Protocol.UDP : Protocol.TCP, vip, proxy);
     }
 
     private static Endpoint target(ByteBuffer frame) {
-        int bits = Frames.flags(frame, ChangesWriter.V6);
-        IpAddress address = address(frame, (bits & ChangesWriter.V6) != 0);
-        int port = frame.getChar();
+        Flow.Peer target = peer(frame, family(Frames.flags(frame, ChangesWriter.V6)));
         String zone = Frames.text(frame, 255);
-        return new Endpoint(address, zone.isEmpty() ? Optional.empty() : Optional.of(zone), port);
+        return new Endpoint(target.address(), zone.isEmpty() ? Optional.empty() : Optional.of(zone), target.port());
     }
 
     private static FlowFrame.Change change(ByteBuffer frame, List<Listener> listeners, List<Endpoint> targets) {
-        int bits = Frames.flags(
-                frame,
-                ChangesWriter.CLOSED
-                        | ChangesWriter.SPLICED
-                        | ChangesWriter.TRANSLATED
-                        | ChangesWriter.DIRECT
-                        | ChangesWriter.TUNNEL
-                        | ChangesWriter.CLOSE_FLAGS);
+        int bits = Frames.flags(frame, CLOSED | SPLICED | TRANSLATED | DIRECT | TUNNEL | CLOSE_FLAGS);
         Listener listener = byIndex(listeners, frame);
         Endpoint target = byIndex(targets, frame);
-        IpAddress client = address(frame, listener.vip().address().family() == IpAddress.Family.V6);
-        Flow.Peer peer = new Flow.Peer(client, frame.getChar());
-        return new FlowFrame.Change(
-                (bits & ChangesWriter.CLOSED) == 0,
-                new FlowRecord(
-                        listener.protocol(),
-                        peer,
-                        listener.vip(),
-                        target,
-                        listener.proxy(),
-                        millis(frame),
-                        millis(frame),
-                        (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
-                        (bits & ChangesWriter.TRANSLATED) == 0
-                                ? Optional.empty()
-                                : Optional.of(source(frame, target.address())),
-                        directReturn(frame, bits),
-                        (bits & ChangesWriter.CLOSE_FLAGS) == 0 ? CloseFlags.NONE : closeFlags(frame, listener)));
+        FlowRecord flow = new FlowRecord(
+                listener.protocol(),
+                peer(frame, listener.vip().address().family()),
+                listener.vip(),
+                target,
+                listener.proxy(),
+                Integer.toUnsignedLong(frame.getInt()),
+                Integer.toUnsignedLong(frame.getInt()),
+                (bits & SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
+                (bits & TRANSLATED) == 0 ? Optional.empty() : Optional.of(source(frame, target.address())),
+                directReturn(frame, bits),
+                (bits & CLOSE_FLAGS) == 0 ? CloseFlags.NONE : closeFlags(frame, listener));
+        return new FlowFrame.Change((bits & CLOSED) == 0, flow);
     }
 
     private static CloseFlags closeFlags(ByteBuffer frame, Listener listener) {
@@ -84,17 +76,16 @@ final class ChangesReader {
     }
 
     private static Optional<DirectReturn> directReturn(ByteBuffer frame, int bits) {
-        if ((bits & (ChangesWriter.DIRECT | ChangesWriter.TUNNEL)) == 0) {
+        if ((bits & (DIRECT | TUNNEL)) == 0) {
             return Optional.empty();
         }
-        int modes = bits & (ChangesWriter.DIRECT | ChangesWriter.SPLICED | ChangesWriter.TRANSLATED);
-        require(modes == ChangesWriter.DIRECT, "a flow has flags of two modes");
-        return Optional.of(
-                (bits & ChangesWriter.TUNNEL) == 0 ? DirectReturn.BY_MAC : DirectReturn.tunnel(frame.getChar()));
+        int modes = bits & (DIRECT | SPLICED | TRANSLATED);
+        require(modes == DIRECT, "a flow has flags of two modes");
+        return Optional.of((bits & TUNNEL) == 0 ? DirectReturn.BY_MAC : DirectReturn.tunnel(frame.getChar()));
     }
 
     private static TranslatedSource source(ByteBuffer frame, IpAddress target) {
-        Flow.Peer source = new Flow.Peer(address(frame, target.family() == IpAddress.Family.V6), frame.getChar());
+        Flow.Peer source = peer(frame, target.family());
         require(source.port() != 0, "a translated source has no port");
         return new TranslatedSource(source, false);
     }
@@ -112,13 +103,14 @@ final class ChangesReader {
         return list.get(index);
     }
 
-    private static IpAddress address(ByteBuffer frame, boolean v6) {
-        return v6
-                ? new IpAddress(IpAddress.Family.V6, frame.getLong(), frame.getLong())
-                : new IpAddress(IpAddress.Family.V4, 0, frame.getInt() & 0xffff_ffffL);
+    private static IpAddress.Family family(int flags) {
+        return (flags & ChangesWriter.V6) == 0 ? IpAddress.Family.V4 : IpAddress.Family.V6;
     }
 
-    private static long millis(ByteBuffer frame) {
-        return frame.getInt() & 0xffff_ffffL;
+    private static Flow.Peer peer(ByteBuffer frame, IpAddress.Family family) {
+        IpAddress address = family == IpAddress.Family.V6
+                ? new IpAddress(family, frame.getLong(), frame.getLong())
+                : new IpAddress(family, 0, Integer.toUnsignedLong(frame.getInt()));
+        return new Flow.Peer(address, frame.getChar());
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -87,28 +88,25 @@ final class ChangesWriter {
         }
         int listener = indexOf(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), writeListener);
         int target = indexOf(targets, flow.target(), writeTarget);
-        flowBytes
-                .put((byte) ((open ? 0 : CLOSED)
-                        | (flow.splice().isPresent() ? SPLICED : 0)
-                        | (flow.source().isPresent() ? TRANSLATED : 0)
-                        | (flow.closeFlags().isEmpty() ? 0 : CLOSE_FLAGS)
-                        | directBits(flow)))
-                .putShort((short) listener)
-                .putShort((short) target);
-        write(flowBytes, flow.client().address())
-                .putShort((short) flow.client().port())
-                .putInt(unsigned(flow.ageMillis()))
-                .putInt(unsigned(flow.idleMillis()));
+        DirectReturn direct = flow.directReturn().orElse(null);
+        int flags = (open ? 0 : CLOSED)
+                | (flow.splice().isPresent() ? SPLICED : 0)
+                | (flow.source().isPresent() ? TRANSLATED : 0)
+                | (direct != null ? DIRECT : 0)
+                | (direct != null && direct.isTunnel() ? TUNNEL : 0)
+                | (flow.closeFlags().isEmpty() ? 0 : CLOSE_FLAGS);
+        flowBytes.put((byte) flags).putShort((short) listener).putShort((short) target);
+        write(flowBytes, flow.client());
+        flowBytes.putInt(unsigned(flow.ageMillis())).putInt(unsigned(flow.idleMillis()));
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
             flowBytes.putInt(splice.offset()).put((byte) splice.scales());
         }
         if (flow.source().isPresent()) {
-            Flow.Peer source = flow.source().get().peer();
-            write(flowBytes, source.address()).putShort((short) source.port());
+            write(flowBytes, flow.source().get().peer());
         }
-        if ((directBits(flow) & TUNNEL) != 0) {
-            flowBytes.putShort((short) flow.directReturn().orElseThrow().guePort());
+        if (direct != null && direct.isTunnel()) {
+            flowBytes.putShort((short) direct.guePort());
         }
         if (!flow.closeFlags().isEmpty()) {
             flowBytes.put((byte) flow.closeFlags().bits());
@@ -151,29 +149,25 @@ final class ChangesWriter {
 
     private void write(Listener listener) {
         IpAddress address = listener.vip().address();
-        listenerBytes
-                .put((byte) ((listener.protocol() == Protocol.UDP ? UDP : 0) | family(address)))
-                .put(address.bytes())
-                .putShort((short) listener.vip().port());
+        listenerBytes.put((byte) ((listener.protocol() == Protocol.UDP ? UDP : 0) | family(address)));
+        write(listenerBytes, listener.vip());
         Frames.putText(listenerBytes, listener.proxy());
     }
 
     private void write(Endpoint target) {
-        targetBytes
-                .put((byte) family(target.address()))
-                .put(target.address().bytes())
-                .putShort((short) target.port());
+        targetBytes.put((byte) family(target.address()));
+        write(targetBytes, new Flow.Peer(target.address(), target.port()));
         Frames.putText(targetBytes, target.zone().orElse(""));
     }
 
-    private static int directBits(FlowRecord flow) {
-        return flow.directReturn().isEmpty() ? 0 : flow.directReturn().get().isTunnel() ? DIRECT | TUNNEL : DIRECT;
-    }
-
-    private static ByteBuffer write(ByteBuffer to, IpAddress address) {
-        return address.family() == IpAddress.Family.V4
-                ? to.putInt((int) address.low())
-                : to.putLong(address.high()).putLong(address.low());
+    private static void write(ByteBuffer to, Flow.Peer peer) {
+        IpAddress address = peer.address();
+        if (address.family() == IpAddress.Family.V4) {
+            to.putInt((int) address.low());
+        } else {
+            to.putLong(address.high()).putLong(address.low());
+        }
+        to.putShort((short) peer.port());
     }
 
     private static int family(IpAddress address) {

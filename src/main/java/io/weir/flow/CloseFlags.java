@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.flow;
 
-/**
- * The FINs and RSTs seen on a TCP connection.
- *
- * @param bits a combination of this class's constants. Replication messages and the BPF code use the same values
- */
+/** The FINs and RSTs seen on a TCP connection. Replication frames and the BPF code use the same bits. */
 public record CloseFlags(int bits) {
 
     public static final int CLIENT_FIN = 1;

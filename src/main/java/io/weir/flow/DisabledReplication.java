@@ -7,12 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The {@link Replication} that a node uses if flow replication is disabled. This class sends each peer a SILENCE frame,
- * which tells the peer to drop its replicas of this node's flows.
- *
- * <p>One SILENCE frame is not enough, because the frame may be lost. Also, if a peer declares this node dead, the peer
- * forgets that replication is disabled here. So this class answers every incoming frame with another SILENCE. Peers
- * send a frame every second.
+ * Used if flow replication is disabled. Sends each peer a SILENCE frame, so that the peer drops its replicas of this
+ * node's flows. Peers send a frame every second, and each frame is answered with another SILENCE: the first one may be
+ * lost, and a peer forgets it when the peer declares this node dead.
  */
 public final class DisabledReplication implements Replication {
 

@@ -1,6 +1,5 @@
 package io.weir.flow;
 
-import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import java.util.Collection;
 import java.util.List;
@@ -35,18 +34,19 @@ final class FlowExchange {
     private final OwnFlows own;
     private final Shadows shadows;
     private final long sumNanos;
-    private final OwnFlowIndex carried;
+    private final OwnFlowIndex index;
     private final LagHistogram lags = new LagHistogram();
-    private final Map<NodeId, OutgoingStream> outgoing = new TreeMap<>();
     private final Map<NodeId, IncomingStream> incoming = new TreeMap<>();
-    private final Map<NodeId, PeerLink> links = new TreeMap<>();
+
+    /** Has an entry for each peer whose link is up. */
+    private final Map<NodeId, OutgoingStream> outgoing = new TreeMap<>();
 
     /** The peers that have connected but have not yet acknowledged all of this node's flows. */
     private final Set<NodeId> reconnecting = new TreeSet<>();
 
     private final OrphanedFlows orphans;
     private final FlowOwners owners;
-    private final VipMoves vipMoves;
+    final VipMoves vipMoves;
     private Optional<TableSync> sync = Optional.empty();
     private long syncEnded;
     private long lostSeen;
@@ -64,10 +64,10 @@ final class FlowExchange {
         this.own = own;
         this.shadows = shadows;
         this.streams = random.nextInt();
-        this.carried = new OwnFlowIndex(random.nextLong());
+        this.index = new OwnFlowIndex(random.nextLong());
         this.owners = new FlowOwners(
                 own,
-                carried,
+                index,
                 outgoing,
                 incoming,
                 flow -> closed(flow, clock, clock),
@@ -91,7 +91,7 @@ final class FlowExchange {
             return;
         }
         endDisplaced(flow, at, now);
-        carried.opened(flow);
+        index.opened(flow);
         for (OutgoingStream peer : outgoing.values()) {
             peer.change(true, flow, at, now);
         }
@@ -102,7 +102,7 @@ final class FlowExchange {
      * may already have been reported as closed. Then nothing is sent, because the peers would recreate the flow.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
-        if (carried.flows().containsAsIs(carried.flows().of(flow))) {
+        if (index.flows().containsAsIs(index.flows().of(flow))) {
             for (OutgoingStream peer : outgoing.values()) {
                 peer.closeFlagsChanged(flow, at, now);
             }
@@ -114,20 +114,19 @@ final class FlowExchange {
             return;
         }
         endDisplaced(flow, at, now);
-        carried.closed(flow);
+        index.closed(flow);
         for (OutgoingStream peer : outgoing.values()) {
             peer.change(false, flow, at, now);
         }
     }
 
     /**
-     * Closes an old flow A on some peers when a new flow B reuses the addresses and ports of A. Normally a peer
-     * receives B and overwrites A. But an older peer does not receive B if B uses a feature that the peer lacks, such
-     * as source NAT. That peer would keep A, so this method sends it a close event for A.
+     * Handles a new flow that reuses the addresses and ports of an old flow. A peer normally overwrites the old flow.
+     * An older peer that lacks a feature of the new flow never receives it, and so needs a close event instead.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
-        if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
-            FlowKind earlier = carried.kindOf(flow);
+        if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {
+            FlowKind earlier = index.kindOf(flow);
             FlowRecord plain = new FlowRecord(
                     flow.protocol(), flow.client(), flow.vip(), flow.target(), flow.proxy(), flow.age(), flow.idle());
             outgoing.values().stream()
@@ -140,23 +139,20 @@ final class FlowExchange {
     void up(PeerLink link, long now) {
         clock = now;
         NodeId peer = link.peer();
-        links.put(peer, link);
         reconnecting.add(peer);
         orphans.back(peer);
-        Optional.ofNullable(outgoing.put(
-                        peer, new OutgoingStream(link, carried, own.table(), lags, streams, sumNanos, now)))
-                .ifPresent(OutgoingStream::close);
+        outgoing(peer).ifPresent(OutgoingStream::close);
+        outgoing.put(peer, new OutgoingStream(link, index, own.table(), lags, streams, sumNanos, now));
         streams += 1 << 16;
         incoming(peer).up();
     }
 
     void down(NodeId peer) {
-        links.remove(peer);
         reconnecting.remove(peer);
         Optional.ofNullable(outgoing.remove(peer)).ifPresent(OutgoingStream::close);
         if (outgoing.isEmpty()) {
             stopSync();
-            carried.clear();
+            index.clear();
         }
     }
 
@@ -173,14 +169,6 @@ final class FlowExchange {
         orphans.absent(peer, now);
     }
 
-    void addresses(Set<IpAddress> current, long now) {
-        vipMoves.update(current, now);
-    }
-
-    void routed(Set<IpAddress> moved, long now) {
-        vipMoves.routed(moved, now);
-    }
-
     void configured() {
         incoming.values().forEach(peer -> peer.flows().configured());
     }
@@ -188,7 +176,7 @@ final class FlowExchange {
     /** Compares checksums with all peers now, to verify the replicas on both sides. */
     void compareNow(long now) {
         outgoing.values().forEach(peer -> peer.sendDigest(now));
-        links.keySet().forEach(peer -> incoming(peer).compareNow());
+        outgoing.keySet().forEach(peer -> incoming(peer).compareNow());
     }
 
     void frame(NodeId peer, byte[] bytes, long now) {
@@ -200,13 +188,12 @@ final class FlowExchange {
         try {
             switch (FlowFrameReader.read(bytes)) {
                 case FlowFrame.OwnerFrame frame -> incoming(peer).receive(frame, bytes.length, now);
-                case FlowFrame.Answer answer ->
-                    Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.receive(answer, now));
+                case FlowFrame.Answer answer -> outgoing(peer).ifPresent(stream -> stream.receive(answer, now));
             }
         } catch (Frames.MalformedException broken) {
             malformed++;
             incoming(peer).requestRestart(now);
-            Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.restart(now));
+            outgoing(peer).ifPresent(stream -> stream.restart(now));
         } catch (RuntimeException failed) {
             incoming(peer).requestRestart(now); // the frame may be half applied, so ask the peer to resend its flows
             throw failed;
@@ -215,14 +202,15 @@ final class FlowExchange {
 
     private IncomingStream incoming(NodeId peer) {
         return incoming.computeIfAbsent(
-                peer,
-                owner -> new IncomingStream(
-                        owner,
-                        shadows,
-                        owners,
-                        answer -> Optional.ofNullable(links.get(owner))
-                                .ifPresent(link -> link.offer(FlowFrameWriter.write(answer))),
-                        clock));
+                peer, _ -> new IncomingStream(peer, shadows, owners, answer -> send(peer, answer), clock));
+    }
+
+    private Optional<OutgoingStream> outgoing(NodeId peer) {
+        return Optional.ofNullable(outgoing.get(peer));
+    }
+
+    private void send(NodeId peer, FlowFrame.Answer answer) {
+        outgoing(peer).ifPresent(stream -> stream.link.offer(FlowFrameWriter.write(answer)));
     }
 
     /** Runs periodic work. Call this after each batch of events and frames, and at the time given by {@link #due}. */
@@ -230,14 +218,14 @@ final class FlowExchange {
         clock = now;
         checkLostEvents(now);
         boolean complete =
-                links.keySet().stream().allMatch(peer -> incoming(peer).hasAllFlows());
+                outgoing.keySet().stream().allMatch(peer -> incoming(peer).hasAllFlows());
         incoming.values().forEach(peer -> {
             peer.drop(complete, now);
             peer.tick(now);
         });
         outgoing.values().forEach(peer -> peer.tick(now));
         sync(now);
-        orphans.tick(links.keySet(), now);
+        orphans.tick(outgoing.keySet(), now);
         vipMoves.tick(now);
         probeAfterReconnect();
     }
@@ -251,9 +239,8 @@ final class FlowExchange {
      * an RST.
      */
     private void probeAfterReconnect() {
-        if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
-                .filter(OutgoingStream::isSyncAcknowledged)
-                .isPresent())) {
+        if (reconnecting.removeIf(peer ->
+                outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
             own.probeIdle();
         }
     }
@@ -293,7 +280,7 @@ final class FlowExchange {
                     .toList();
             if (!peers.isEmpty() || sync.isEmpty() && now - syncEnded >= VERIFY_NANOS) {
                 stopSync();
-                sync = Optional.of(new TableSync(own, carried, peers, now));
+                sync = Optional.of(new TableSync(own, index, peers, now));
             }
         }
         if (sync.isPresent() && !sync.get().step(now)) {
@@ -313,7 +300,7 @@ final class FlowExchange {
 
     /** Whether this node has replicas of all flows of all connected peers. */
     boolean isInSync() {
-        return links.keySet().stream().allMatch(peer -> incoming(peer).isInSync());
+        return outgoing.keySet().stream().allMatch(peer -> incoming(peer).isInSync());
     }
 
     long progress() {
@@ -323,15 +310,12 @@ final class FlowExchange {
     /** Frees the off-heap memory. The replicas of the peers' flows stay in the kernel. */
     void close() {
         stopSync();
-        carried.clear();
+        index.clear();
         incoming.values().forEach(peer -> peer.dead(clock));
     }
 
     /** Counts the flows that no live peer has acknowledged, and that would be lost if this node failed. */
     private long unprotected() {
-        if (outgoing.isEmpty()) {
-            return own.count();
-        }
         return outgoing.values().stream()
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
@@ -339,54 +323,47 @@ final class FlowExchange {
                 .orElseGet(own::count); // no peer has the full table yet, so every flow is unprotected
     }
 
-    /**
-     * Counts this node's flows that the peer cannot take over, for example because the peer runs an older Weir version.
-     * Returns empty if this node has not finished its initial sync to the peer.
-     */
     Optional<Long> unheld(NodeId peer) {
-        return Optional.ofNullable(outgoing.get(peer))
-                .filter(OutgoingStream::hasSentAll)
-                .map(OutgoingStream::unheld);
+        return outgoing(peer).filter(OutgoingStream::hasSentAll).map(OutgoingStream::unheld);
     }
 
-    /** Returns the connected peers whose flows are not all replicated on this node. */
     Set<NodeId> incomplete() {
-        return links.keySet().stream()
+        return outgoing.keySet().stream()
                 .filter(peer -> !incoming(peer).isComplete())
                 .collect(Collectors.toUnmodifiableSet());
     }
 
     ReplicationStatus status(long now) {
         Map<NodeId, ReplicationStatus.Peer> peers = new TreeMap<>();
-        Set<NodeId> known = new TreeSet<>(links.keySet());
+        Set<NodeId> known = new TreeSet<>(outgoing.keySet());
         known.addAll(shadows.owners());
-        incoming.values().stream()
-                .filter(from -> from.flows().size() > 0)
-                .map(IncomingStream::owner)
-                .forEach(known::add);
+        incoming.forEach((peer, from) -> {
+            if (from.flows().size() > 0) {
+                known.add(peer);
+            }
+        });
         for (NodeId peer : known) {
-            Optional<OutgoingStream> to = Optional.ofNullable(outgoing.get(peer));
+            Optional<OutgoingStream> to = outgoing(peer);
             IncomingStream from = incoming(peer);
-            peers.put(
-                    peer,
-                    new ReplicationStatus.Peer(
-                            links.containsKey(peer),
-                            to.filter(OutgoingStream::hasSentAll).isPresent(),
-                            from.isInSync(),
-                            shadows.count(peer),
-                            to.map(OutgoingStream::underwayBytes).orElse(0),
-                            to.map(stream -> stream.bytesSent).orElse(0L),
-                            from.bytesReceived,
-                            to.map(stream -> stream.restarts).orElse(0L) + from.restarts,
-                            from.repairs,
-                            from.flows().refused,
-                            from.flows().kept,
-                            from.flows().unknown));
+            ReplicationStatus.Peer status = new ReplicationStatus.Peer(
+                    to.isPresent(),
+                    to.filter(OutgoingStream::hasSentAll).isPresent(),
+                    from.isInSync(),
+                    shadows.count(peer),
+                    to.map(stream -> stream.underwayBytes).orElse(0),
+                    to.map(stream -> stream.bytesSent).orElse(0L),
+                    from.bytesReceived,
+                    to.map(stream -> stream.restarts).orElse(0L) + from.restarts,
+                    from.repairs,
+                    from.flows().refused,
+                    from.flows().kept,
+                    from.flows().unknown);
+            peers.put(peer, status);
         }
         return new ReplicationStatus(
                 peers,
                 isInSync(),
-                carried.flows().size(),
+                index.flows().size(),
                 shadows.size(),
                 shadows.capacity(),
                 unprotected(),

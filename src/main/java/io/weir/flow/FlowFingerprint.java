@@ -20,29 +20,27 @@ final class FlowFingerprint {
     static final int BUCKETS = 1024;
 
     /** The number of low bits of a flow's hash that are reserved for its target and options. */
-    private static final int REST_BITS = 19;
+    private static final int DETAIL_BITS = 19;
 
-    private static final long REST = (1 << REST_BITS) - 1;
+    private static final long DETAIL_MASK = (1 << DETAIL_BITS) - 1;
 
     private FlowFingerprint() {}
 
     static long of(FlowRecord flow, long secret) {
-        long small = ((long) flow.protocol().number() << 40)
+        long protocolAndPorts = ((long) flow.protocol().number() << 40)
                 | ((long) flow.client().address().family().ordinal() << 32)
                 | ((long) flow.client().port() << 16)
                 | flow.vip().port();
-        long identity = add(
-                        add(mix(secret + small), flow.client().address()),
-                        flow.vip().address())
-                & ~REST;
+        long withClient = add(mix(secret + protocolAndPorts), flow.client().address());
+        long identity = add(withClient, flow.vip().address()) & ~DETAIL_MASK;
         Endpoint target = flow.target();
-        // Hash the target together with "identity" (the hash of protocol, client and VIP), and not by itself. A
-        // bucket's checksum is the XOR of its flows' hashes. Without "identity", that checksum would stay the same if
-        // two flows swapped their targets.
-        long destination =
-                mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
+        // Mix the identity into the target's hash. A bucket's checksum is the XOR of its flows' hashes, and would
+        // otherwise stay the same if two flows swapped their targets.
+        long destination = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow))
+                & DETAIL_MASK
+                & ~1;
         long both = identity | destination;
-        return both == 0 ? REST + 1 : both; // zero is reserved for empty slots
+        return both == 0 ? DETAIL_MASK + 1 : both; // zero is reserved for empty slots
     }
 
     /**
@@ -58,8 +56,8 @@ final class FlowFingerprint {
     /** Encodes the forwarding mode for hashing. Plain NAT is 0, so that its hashes match older Weir versions. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
-            DirectReturn way = flow.directReturn().get();
-            return mix(way.isTunnel() ? -2L - way.guePort() : -1L);
+            DirectReturn direct = flow.directReturn().get();
+            return mix(direct.isTunnel() ? -2L - direct.guePort() : -1L);
         }
         return flow.source().isPresent() ? mix(flow.source().get().peer().port()) : 0;
     }
@@ -96,7 +94,7 @@ final class FlowFingerprint {
 
     /** Returns the part of a flow's hash that depends only on protocol, client and VIP, and not on the target. */
     static long identity(long fingerprint) {
-        return fingerprint >>> REST_BITS;
+        return fingerprint >>> DETAIL_BITS;
     }
 
     /** Returns bits of a flow's hash for indexing a hash table. They do not overlap the bits of {@link #bucket}. */

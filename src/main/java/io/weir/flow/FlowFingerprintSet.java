@@ -18,14 +18,14 @@ import java.util.stream.IntStream;
  */
 final class FlowFingerprintSet {
 
-    private static final int SMALLEST = 1024;
+    private static final int MIN_SLOTS = 1024;
     private static final int PREFETCHED = 64;
     private static final long GENERATION = 1;
 
     private final long secret;
 
     /** An open-addressing hash table; 0 is a free slot. An entry's lowest bit is the mark for {@link #sweep}. */
-    private Slots slots = new Slots(SMALLEST);
+    private Slots slots = new Slots(MIN_SLOTS);
 
     /** The slots of the flows that the caller has {@linkplain #flag flagged}. */
     private BitSet flagged = new BitSet();
@@ -51,7 +51,6 @@ final class FlowFingerprintSet {
         return FlowFingerprint.of(flow, secret);
     }
 
-    /** Returns the hashes of these flows. */
     long[] of(List<FlowRecord> flows) {
         long[] fingerprints = new long[flows.size()];
         for (int i = 0; i < fingerprints.length; i++) {
@@ -136,14 +135,14 @@ final class FlowFingerprintSet {
             return;
         }
         clear(slot);
-        if (slots.length > SMALLEST && size < slots.length / 8) {
+        if (slots.length > MIN_SLOTS && size < slots.length / 8) {
             resize(slots.length / 2);
         }
     }
 
     void clear() {
         slots.free();
-        slots = new Slots(SMALLEST);
+        slots = new Slots(MIN_SLOTS);
         flagged = new BitSet();
         size = 0;
         Arrays.fill(counts, 0);
@@ -161,10 +160,7 @@ final class FlowFingerprintSet {
         beganEmpty = size == 0;
     }
 
-    /**
-     * Removes each flow that was not added again since {@link #begin} was called. Only flows in the given hash buckets
-     * are removed. Returns the number of removed flows.
-     */
+    /** In these hash buckets, removes the flows that were not added since {@link #begin}, and returns their number. */
     int sweep(BitSet buckets) {
         if (beganEmpty) {
             return 0;
@@ -263,7 +259,7 @@ final class FlowFingerprintSet {
         Slots(int length) {
             this.length = length;
             this.arena = length > MAX_ON_HEAP ? Optional.of(Arena.ofShared()) : Optional.empty();
-            this.memory = arena.map(outside -> outside.allocate((long) length * Long.BYTES, Long.BYTES)
+            this.memory = arena.map(offHeap -> offHeap.allocate((long) length * Long.BYTES, Long.BYTES)
                             .asByteBuffer()
                             .order(ByteOrder.nativeOrder())
                             .asLongBuffer())

@@ -27,8 +27,6 @@ sealed interface FlowFrame {
     sealed interface Answer extends FlowFrame {}
 
     /**
-     * The header of a frame.
-     *
      * @param number the frame's sequence number in the stream, starting at 1
      * @param millis the low 32 bits of the sender's clock when it began to build the frame. The value is meaningful
      *     only relative to other frames

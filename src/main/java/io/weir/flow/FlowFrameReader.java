@@ -48,10 +48,10 @@ final class FlowFrameReader {
             case SUM -> new FlowFrame.Sum(head, digest(frame));
             case BUCKET_SUMS -> sums(head, frame);
             case SILENCE -> silence(head);
-            case ACK -> new FlowFrame.Ack(untimed(head).stream(), head.number());
-            case DIFFER -> new FlowFrame.Differ(unnumbered(head).stream());
-            case ASK -> new FlowFrame.Ask(unnumbered(head).stream(), buckets(frame));
-            case AGAIN -> new FlowFrame.Again(unnumbered(head).stream());
+            case ACK -> new FlowFrame.Ack(answeredStream(type, head), head.number());
+            case DIFFER -> new FlowFrame.Differ(answeredStream(type, head));
+            case ASK -> new FlowFrame.Ask(answeredStream(type, head), buckets(frame));
+            case AGAIN -> new FlowFrame.Again(answeredStream(type, head));
         };
     }
 
@@ -60,14 +60,10 @@ final class FlowFrameReader {
         return FlowFrame.Silence.FRAME;
     }
 
-    private static FlowFrame.Head unnumbered(FlowFrame.Head head) {
-        require(head.number() == 0, "an answer other than ACK has a frame number");
-        return untimed(head);
-    }
-
-    private static FlowFrame.Head untimed(FlowFrame.Head head) {
+    private static int answeredStream(FlowFrameType type, FlowFrame.Head head) {
+        require(type == FlowFrameType.ACK || head.number() == 0, "an answer other than ACK has a frame number");
         require(head.millis() == 0, "an answer has a timestamp");
-        return head;
+        return head.stream();
     }
 
     private static BitSet buckets(ByteBuffer frame) {

@@ -1,7 +1,6 @@
 package io.weir.flow;
 
 import java.nio.ByteBuffer;
-import java.util.BitSet;
 
 /**
  * Writes flow replication frames; {@link FlowFrame} explains each type. Numbers are big-endian, and sizes in bytes are
@@ -48,30 +47,25 @@ final class FlowFrameWriter {
     }
 
     static byte[] write(FlowFrame frame) {
+        return encode(frame).array();
+    }
+
+    private static ByteBuffer encode(FlowFrame frame) {
         return switch (frame) {
-            case FlowFrame.Hello hello ->
-                header(FlowFrameType.HELLO, hello.head(), 16)
-                        .putLong(hello.table())
-                        .putLong(hello.secret())
-                        .array();
-            case FlowFrame.Begin begin ->
-                bits(header(FlowFrameType.BEGIN, begin.head(), BITMAP), begin.buckets())
-                        .array();
-            case FlowFrame.Changes changes -> changes(changes);
-            case FlowFrame.End end -> digest(header(FlowFrameType.END, end.head(), BUCKET), end.digest());
-            case FlowFrame.Sum sum -> digest(header(FlowFrameType.SUM, sum.head(), BUCKET), sum.digest());
+            case FlowFrame.Hello(var head, long table, long secret) ->
+                header(FlowFrameType.HELLO, head, 16).putLong(table).putLong(secret);
+            case FlowFrame.Begin(var head, var buckets) ->
+                header(FlowFrameType.BEGIN, head, BITMAP).put(buckets.toByteArray());
+            case FlowFrame.Changes changes -> ByteBuffer.wrap(changes(changes));
+            case FlowFrame.End end -> digest(FlowFrameType.END, end.head(), end.digest());
+            case FlowFrame.Sum sum -> digest(FlowFrameType.SUM, sum.head(), sum.digest());
             case FlowFrame.BucketSums sums -> buckets(sums);
-            case FlowFrame.Silence silence ->
-                header(FlowFrameType.SILENCE, silence.head(), 0).array();
-            case FlowFrame.Ack ack ->
-                answer(FlowFrameType.ACK, ack.stream(), ack.number(), 0).array();
-            case FlowFrame.Differ differ ->
-                answer(FlowFrameType.DIFFER, differ.stream(), 0, 0).array();
-            case FlowFrame.Ask ask ->
-                bits(answer(FlowFrameType.ASK, ask.stream(), 0, BITMAP), ask.buckets())
-                        .array();
-            case FlowFrame.Again again ->
-                answer(FlowFrameType.AGAIN, again.stream(), 0, 0).array();
+            case FlowFrame.Silence silence -> header(FlowFrameType.SILENCE, silence.head(), 0);
+            case FlowFrame.Ack ack -> answer(FlowFrameType.ACK, ack.stream(), ack.number(), 0);
+            case FlowFrame.Differ differ -> answer(FlowFrameType.DIFFER, differ.stream(), 0, 0);
+            case FlowFrame.Ask(int stream, var buckets) ->
+                answer(FlowFrameType.ASK, stream, 0, BITMAP).put(buckets.toByteArray());
+            case FlowFrame.Again again -> answer(FlowFrameType.AGAIN, again.stream(), 0, 0);
         };
     }
 
@@ -98,21 +92,15 @@ final class FlowFrameWriter {
         return writer.finish(frame.head());
     }
 
-    private static ByteBuffer bits(ByteBuffer frame, BitSet buckets) {
-        int start = frame.position();
-        frame.put(buckets.toByteArray());
-        return frame.position(start + BITMAP);
+    private static ByteBuffer digest(FlowFrameType type, FlowFrame.Head head, Digest digest) {
+        return header(type, head, BUCKET).putInt(digest.flows()).putLong(digest.root());
     }
 
-    private static byte[] digest(ByteBuffer frame, Digest digest) {
-        return frame.putInt(digest.flows()).putLong(digest.root()).array();
-    }
-
-    private static byte[] buckets(FlowFrame.BucketSums sums) {
+    private static ByteBuffer buckets(FlowFrame.BucketSums sums) {
         ByteBuffer frame = header(FlowFrameType.BUCKET_SUMS, sums.head(), BUCKET * FlowFingerprint.BUCKETS);
         for (int bucket = 0; bucket < FlowFingerprint.BUCKETS; bucket++) {
             frame.putInt(sums.counts()[bucket]).putLong(sums.sums()[bucket]);
         }
-        return frame.array();
+        return frame;
     }
 }

@@ -1,13 +1,9 @@
 package io.weir.flow;
 
-/** Receives the events of this node's own flows, in the order in which the data path reported them. */
+/** Receives the events of this node's own flows in the data path's order. Times are from {@link System#nanoTime}. */
 public interface FlowListener {
 
-    /**
-     * Reports that the data path has established a new flow, or has taken over a flow replicated from a peer.
-     *
-     * @param nanos the time of the event, from {@link System#nanoTime}
-     */
+    /** Reports that the data path has established a new flow, or has taken over a flow replicated from a peer. */
     void opened(FlowRecord flow, long nanos);
 
     /** Reports that the flow has seen a FIN or an RST, or that an earlier RST has turned out to be spoofed. */

@@ -8,30 +8,24 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Tracks which nodes, including this one, forward each flow. When a peer reports a flow, this node can then find out
- * whether another node also forwards that flow.
+ * Tracks which nodes, including this one, forward each flow.
  *
- * @param own this node's flow table
- * @param carried an index of the flows that this node forwards
  * @param givenUp called when a peer takes over one of this node's flows
  * @param sendOpened tells a peer that a flow is open on this node
  */
 record FlowOwners(
         OwnFlows own,
-        OwnFlowIndex carried,
+        OwnFlowIndex index,
         Map<NodeId, OutgoingStream> outgoing,
         Map<NodeId, IncomingStream> incoming,
         Consumer<FlowRecord> givenUp,
         BiConsumer<OutgoingStream, FlowRecord> sendOpened) {
 
     boolean isOwn(FlowRecord flow) {
-        return carried.contains(flow);
+        return index.contains(flow);
     }
 
-    /**
-     * Returns the newest feature ({@link FlowKind}) that a peer's Weir version supports. A disconnected peer is assumed
-     * to support all features.
-     */
+    /** Returns the newest {@link FlowKind} that a peer supports. A disconnected peer is assumed to support all. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
@@ -39,25 +33,22 @@ record FlowOwners(
 
     /** Whether the peer supports the features that this flow uses on this node, such as source NAT. */
     boolean canHold(NodeId peer, FlowRecord flow) {
-        return heldBy(peer).covers(carried.kindOf(flow));
+        return heldBy(peer).covers(index.kindOf(flow));
     }
 
     /** Returns the flow's hash bucket on this node. Buckets differ between nodes, as each has its own hash key. */
     int ownBucket(FlowRecord flow) {
-        return FlowFingerprint.bucket(carried.flows().of(flow));
+        return FlowFingerprint.bucket(index.flows().of(flow));
     }
 
     /** Reports this node's own flow as closed, because a peer has taken the flow over. */
     void giveUp(FlowRecord flow) {
-        if (carried.contains(flow)) {
+        if (index.contains(flow)) {
             givenUp.accept(flow);
         }
     }
 
-    /**
-     * Sends a flow to a peer again. This is needed if the peer reports that the flow is closed, but this node still
-     * forwards the flow.
-     */
+    /** Resends a flow that the peer has reported as closed, but that this node still forwards. */
     void resend(NodeId peer, FlowRecord flow) {
         Optional.ofNullable(outgoing.get(peer))
                 .ifPresent(stream -> own.find(flow).ifPresent(found -> sendOpened.accept(stream, found)));

@@ -35,10 +35,7 @@ public record FlowRecord(
         Optional<DirectReturn> directReturn,
         CloseFlags closeFlags) {
 
-    /**
-     * Whether the flow is replicated to peers. Flows from loopback addresses are not replicated, because a peer could
-     * have an unrelated flow with the same addresses and ports.
-     */
+    /** Flows from loopback addresses are not replicated: a peer could have an unrelated flow with the same key. */
     public boolean isReplicated() {
         return !client.address().isLoopback();
     }

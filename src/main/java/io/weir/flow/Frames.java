@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.flow;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.weir.model.Plural;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -24,11 +25,7 @@ public final class Frames {
 
     private Frames() {}
 
-    /**
-     * Reads a whole frame.
-     *
-     * @throws MalformedException if the frame is truncated, has an invalid value, or has bytes left over
-     */
+    /** @throws MalformedException if the frame is truncated, has an invalid value, or has bytes left over */
     public static <T> T parse(byte[] frame, Function<ByteBuffer, T> reader) {
         ByteBuffer in = ByteBuffer.wrap(frame);
         try {
@@ -53,8 +50,7 @@ public final class Frames {
     /** Reads a count (2 bytes) and that many elements. */
     public static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         int count = in.getChar();
-        // The count is untrusted, so do not let it cause a large allocation. Limit the initial capacity to an estimate
-        // of how many elements fit into the rest of the frame, assuming 7 bytes each.
+        // The count is untrusted, so allocate only for as many 7-byte elements as fit into the rest of the frame.
         List<T> elements = new ArrayList<>(Math.min(count, in.remaining() / 7));
         for (int i = 0; i < count; i++) {
             elements.add(element.apply(in));
@@ -81,17 +77,14 @@ public final class Frames {
         byte[] bytes = bytes(in);
         require(bytes.length <= maxBytes, "text is too long");
         try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
+            return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         } catch (CharacterCodingException invalid) {
             throw new MalformedException("text is not UTF-8");
         }
     }
 
     public static void putText(ByteBuffer out, String text) {
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = text.getBytes(UTF_8);
         out.put((byte) bytes.length).put(bytes);
     }
 }

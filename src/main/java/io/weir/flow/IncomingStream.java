@@ -39,7 +39,7 @@ final class IncomingStream {
     private State state = State.LOST;
     private int stream;
     private int applied;
-    private boolean agreed;
+    private boolean checksumMatches;
     private TransitDelay delay = new TransitDelay();
     private long askedAt;
     private boolean asking;
@@ -50,10 +50,7 @@ final class IncomingStream {
     long repairs;
     long restarts;
 
-    /**
-     * Counts the peer's frames that show progress of the initial sync. These are the frames of the sync itself, and the
-     * HELLO frames that the peer repeats while it prepares the sync.
-     */
+    /** Counts the frames of the initial sync, and the HELLO frames that the peer repeats while it prepares the sync. */
     long progress;
 
     IncomingStream(NodeId owner, Shadows shadows, FlowOwners owners, Consumer<FlowFrame.Answer> answers, long now) {
@@ -64,17 +61,13 @@ final class IncomingStream {
         this.lostAt = now - RESTART_RETRY_NANOS;
     }
 
-    NodeId owner() {
-        return owner;
-    }
-
     ReplicatedFlows flows() {
         return flows;
     }
 
     /** Whether the peer has sent all of its flows, and its latest checksum matched this node's copy. */
     boolean isInSync() {
-        return agreed && hasAllFlows();
+        return checksumMatches && hasAllFlows();
     }
 
     /** Whether this node could take over all of the peer's flows. False while some flows are being resent. */
@@ -92,15 +85,15 @@ final class IncomingStream {
 
     void dead(long now) {
         flows.dead();
-        leave(State.LOST);
+        reset(State.LOST);
         lostAt = now - RESTART_RETRY_NANOS;
     }
 
-    private void leave(State next) {
+    private void reset(State next) {
         state = next;
         stream = 0;
         applied = 0;
-        agreed = false;
+        checksumMatches = false;
         asking = false;
     }
 
@@ -109,7 +102,7 @@ final class IncomingStream {
         if (state == State.SILENT) {
             return;
         }
-        agreed = false;
+        checksumMatches = false;
         // Request checksums only in state LIVE. In other states, the next transfer ends with a checksum anyway.
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
@@ -120,21 +113,17 @@ final class IncomingStream {
         bytesReceived += bytes;
         if (frame instanceof FlowFrame.Hello hello) {
             onHello(hello, now);
-            return;
-        }
-        if (frame instanceof FlowFrame.Silence) {
+        } else if (frame instanceof FlowFrame.Silence) {
             onSilence();
-            return;
-        }
-        if (state == State.LOST || state == State.SILENT) {
-            // No stream from this peer is active, so ask the peer to start a new one. In state SILENT, the peer had
-            // disabled replication, but this frame suggests that the peer has enabled it again.
+        } else if (state == State.LOST || state == State.SILENT) {
+            // No stream is active. In state SILENT, this frame suggests that the peer has enabled replication again.
             sendRestartRequest(frame.stream(), now);
-            return;
+        } else if (frame.stream() == stream) { // frames of earlier streams are ignored
+            apply(frame, now);
         }
-        if (frame.stream() != stream) {
-            return; // the frame belongs to an earlier stream
-        }
+    }
+
+    private void apply(FlowFrame.OwnerFrame frame, long now) {
         if (frame.head().number() != applied + 1 || !isExpected(frame)) {
             requestRestart(now);
             return;
@@ -143,14 +132,14 @@ final class IncomingStream {
         if (state == State.SYNCING) {
             progress++;
         }
-        long late = delay.of(frame.head().millis(), now / 1_000_000);
+        long delayMillis = delay.of(frame.head().millis(), now / 1_000_000);
         switch (frame) {
             case FlowFrame.Begin begin -> onBegin(begin.buckets());
-            case FlowFrame.Changes changes -> flows.apply(changes.changes(), late, now);
+            case FlowFrame.Changes changes -> flows.apply(changes.changes(), delayMillis, now);
             case FlowFrame.End end -> onEnd(end.digest(), now);
             case FlowFrame.Sum sum -> compare(sum.digest());
-            case FlowFrame.BucketSums sums -> agreed = flows.compare(sums);
-            case FlowFrame.Hello _, FlowFrame.Silence _ -> throw new AssertionError("handled above");
+            case FlowFrame.BucketSums sums -> checksumMatches = flows.compare(sums);
+            case FlowFrame.Hello _, FlowFrame.Silence _ -> throw new AssertionError("handled by receive()");
         }
         if (state != State.LOST) {
             answers.accept(new FlowFrame.Ack(stream, applied));
@@ -159,12 +148,12 @@ final class IncomingStream {
 
     private boolean isExpected(FlowFrame.OwnerFrame frame) {
         boolean live = state == State.LIVE;
-        boolean within = state == State.SYNCING || state == State.REPAIRING;
+        boolean transferring = state == State.SYNCING || state == State.REPAIRING;
         return switch (frame) {
             case FlowFrame.Begin begin ->
                 live || state == State.HELLO_RECEIVED && begin.buckets().equals(OwnFlowIndex.ALL);
-            case FlowFrame.Changes _ -> live || within;
-            case FlowFrame.End _ -> within;
+            case FlowFrame.Changes _ -> live || transferring;
+            case FlowFrame.End _ -> transferring;
             case FlowFrame.Sum _, FlowFrame.BucketSums _ -> live;
             case FlowFrame.Hello _, FlowFrame.Silence _ -> true;
         };
@@ -175,23 +164,20 @@ final class IncomingStream {
             progress++; // a repeated HELLO shows that the peer is still preparing to send
         }
         flows.onHello(hello);
+        reset(State.HELLO_RECEIVED);
         stream = hello.stream();
         applied = hello.head().number();
-        agreed = false;
-        asking = false;
         delay.of(hello.head().millis(), now / 1_000_000);
-        state = State.HELLO_RECEIVED;
         answers.accept(new FlowFrame.Ack(stream, applied));
     }
 
     /** Handles a peer that has disabled replication: deletes its replicas, and marks the stream as in sync. */
     private void onSilence() {
-        if (state == State.SILENT) {
-            return;
+        if (state != State.SILENT) {
+            flows.sharingStopped();
+            reset(State.SILENT);
+            checksumMatches = true;
         }
-        flows.sharingStopped();
-        leave(State.SILENT);
-        agreed = true;
     }
 
     private void onBegin(BitSet buckets) {
@@ -204,10 +190,10 @@ final class IncomingStream {
         flows.onEnd(initial, now);
         state = State.LIVE;
         asking = false;
-        agreed = flows.digest().equals(digest);
+        checksumMatches = flows.digest().equals(digest);
         if (!initial) {
             repairs++;
-            if (!agreed && !flows.isOverfull()) {
+            if (!checksumMatches && !flows.isOverfull()) {
                 requestRestart(now); // the checksums still differ after the repair, so request all flows
             }
         }
@@ -225,8 +211,8 @@ final class IncomingStream {
     }
 
     private void compare(Digest digest) {
-        agreed = flows.digest().equals(digest);
-        if (!agreed && !flows.isOverfull()) {
+        checksumMatches = flows.digest().equals(digest);
+        if (!checksumMatches && !flows.isOverfull()) {
             answers.accept(new FlowFrame.Differ(stream));
         }
     }
@@ -234,7 +220,7 @@ final class IncomingStream {
     void requestRestart(long now) {
         restarts++;
         state = State.LOST;
-        agreed = false;
+        checksumMatches = false;
         lostAt = now - RESTART_RETRY_NANOS;
         sendRestartRequest(stream, now);
     }

@@ -1,6 +1,7 @@
 package io.weir.flow;
 
 import java.time.Duration;
+import java.util.stream.LongStream;
 
 /**
  * A histogram of replication lag: the time from a flow event until a peer has applied it. Quantiles cover the last 30
@@ -26,13 +27,10 @@ final class LagHistogram {
     /** Returns the given quantile (0 to 1) of the lag, or zero if there were no recent events. */
     Duration quantile(double share, long now) {
         rotate(now);
-        long all = 0;
-        for (int i = 0; i < STEPS; i++) {
-            all += current[i] + previous[i];
-        }
-        double wanted = all * share;
+        double wanted =
+                share * (LongStream.of(current).sum() + LongStream.of(previous).sum());
         long passed = 0;
-        for (int i = 0; i < STEPS && all > 0; i++) {
+        for (int i = 0; i < STEPS; i++) {
             passed += current[i] + previous[i];
             if (passed >= wanted && passed > 0) {
                 return Duration.ofNanos((long) (FIRST * Math.pow(STEP, i)));

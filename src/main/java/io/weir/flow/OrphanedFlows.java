@@ -32,28 +32,26 @@ final class OrphanedFlows {
 
     private final NodeId self;
     private final Shadows shadows;
-    private final Function<NodeId, FlowKind> holds;
-    private final Consumer<NodeId> gone;
+    private final Function<NodeId, FlowKind> newestKindOf;
+    private final Consumer<NodeId> beforeTakeover;
     private final Map<NodeId, Absentee> absentees = new TreeMap<>();
 
     /**
-     * A node that is gone. The remaining nodes divide its flows among themselves.
-     *
-     * @param shared whether this node has already taken over its share of those flows
-     * @param tries the number of attempts left to take over the remaining flows. An attempt fails if the flow table is
-     *     full
+     * @param shared whether this node has already taken over its share of the absent node's flows
+     * @param tries the attempts left to take over the remaining flows. An attempt fails if the flow table is full
      */
     private record Absentee(boolean shared, int tries, long due) {}
 
     /**
-     * @param holds returns the newest {@link FlowKind} that a given peer's version of Weir supports
-     * @param gone called with a node's id just before this node starts to take over its flows
+     * @param newestKindOf returns the newest {@link FlowKind} that a given peer's version of Weir supports
+     * @param beforeTakeover called with a node's id just before this node starts to take over its flows
      */
-    OrphanedFlows(NodeId self, Shadows shadows, Function<NodeId, FlowKind> holds, Consumer<NodeId> gone) {
+    OrphanedFlows(
+            NodeId self, Shadows shadows, Function<NodeId, FlowKind> newestKindOf, Consumer<NodeId> beforeTakeover) {
         this.self = self;
         this.shadows = shadows;
-        this.holds = holds;
-        this.gone = gone;
+        this.newestKindOf = newestKindOf;
+        this.beforeTakeover = beforeTakeover;
     }
 
     /** Marks a peer as absent. Its flows are taken over only after a delay, because the peer may return. */
@@ -66,15 +64,14 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // Node A ("other") left earlier, and its flows were divided among the remaining nodes. Now node B
-                // ("owner") has died, perhaps before it took over its share of A's flows. So divide A's flows again.
+                // The dead node may not have taken over its share of this earlier absentee's flows yet.
                 claim(other, survivors);
             }
         });
     }
 
     private void share(NodeId owner, Collection<NodeId> survivors, long now) {
-        gone.accept(owner);
+        beforeTakeover.accept(owner);
         absentees.put(owner, new Absentee(true, TRIES, now + ABSENCE_NANOS));
         claim(owner, survivors);
     }
@@ -110,15 +107,12 @@ final class OrphanedFlows {
     }
 
     private void claim(NodeId owner, Collection<NodeId> survivors) {
-        Map<FlowKind, List<NodeId>> heirs = new EnumMap<>(FlowKind.class);
+        Map<FlowKind, List<NodeId>> candidates = new EnumMap<>(FlowKind.class);
         for (FlowKind kind : FlowKind.values()) {
-            heirs.put(
-                    kind,
-                    survivors.stream()
-                            .filter(peer -> holds.apply(peer).covers(kind))
-                            .toList());
+            Predicate<NodeId> supportsKind = peer -> newestKindOf.apply(peer).covers(kind);
+            candidates.put(kind, survivors.stream().filter(supportsKind).toList());
         }
-        claim(owner, flow -> isOwnShare(flow, heirs.getOrDefault(flow.kind(), List.of())));
+        claim(owner, flow -> isOwnShare(flow, candidates.getOrDefault(flow.kind(), List.of())));
     }
 
     private void claim(NodeId owner, Predicate<FlowRecord> isOwn) {
@@ -132,11 +126,11 @@ final class OrphanedFlows {
      * the flow. The highest score wins, so the nodes need no messages to agree (rendezvous hashing, Thaler and
      * Ravishankar 1998). This node is always a candidate.
      */
-    private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
+    private boolean isOwnShare(FlowRecord flow, List<NodeId> candidates) {
         // All nodes must get the same hash, so use 0 as the secret key and hash only protocol, client and VIP.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
-        return heirs.stream().noneMatch(other -> {
+        return candidates.stream().noneMatch(other -> {
             long otherScore = score(identity, other);
             return otherScore > own || otherScore == own && other.compareTo(self) < 0;
         });

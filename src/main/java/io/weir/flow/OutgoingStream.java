@@ -16,8 +16,7 @@ import java.util.concurrent.TimeUnit;
  *     buckets, and the peer requests the buckets whose checksums differ from its own.
  * </ul>
  *
- * <p>The stream restarts from HELLO_SENT in three cases: the send queue is full, a flow event was lost, or the peer
- * requests a restart.
+ * <p>The stream restarts from HELLO_SENT if the send queue is full, a flow event was lost, or the peer asks for it.
  *
  * <p>Flow events are also sent during a scan, so the peer may receive a flow from both the scan and an event. The scan
  * and the events share one ordered queue, so outdated data from the scan never overwrites a later event.
@@ -33,7 +32,7 @@ final class OutgoingStream {
     static final long LINGER_NANOS = 2_000_000;
 
     /** How long a table scan waits to fill a frame with flows. A scan is not urgent, and full frames are cheaper. */
-    private static final long WALK_LINGER_NANOS = 100_000_000;
+    private static final long SCAN_LINGER_NANOS = 100_000_000;
 
     private static final long HELLO_RETRY_NANOS = 1_000_000_000;
 
@@ -45,7 +44,7 @@ final class OutgoingStream {
         REPAIRING
     }
 
-    private final PeerLink link;
+    final PeerLink link;
     private final OwnFlowIndex.View own;
     private final long table;
     private final LagHistogram lags;
@@ -63,27 +62,25 @@ final class OutgoingStream {
     private final Deque<byte[]> queue = new ArrayDeque<>();
 
     /** Frames that the peer has not acknowledged yet. */
-    private final Deque<Sent> underway = new ArrayDeque<>();
+    private final Deque<Sent> inFlight = new ArrayDeque<>();
 
     /** The sequence number of the frame that ended the initial sync. */
     private int syncEnd;
 
-    private int underwayBytes;
-    private BitSet walkedBuckets = new BitSet();
+    private BitSet scannedBuckets = new BitSet();
     private BitSet requested = new BitSet();
     private long openingsAcknowledged;
     private long lastHello;
     private long lastSum;
 
     /**
-     * A frame that was sent to the peer but is not yet acknowledged.
-     *
      * @param events the number of open and close events in the frame; flows from a table scan do not count
      * @param oldest the time of the earliest of those events
      */
     private record Sent(int number, int bytes, int events, long oldest, long openings) {}
 
     // Statistics that are reported in ReplicationStatus.
+    int underwayBytes;
     long bytesSent;
     long restarts;
 
@@ -95,7 +92,7 @@ final class OutgoingStream {
     OutgoingStream(
             PeerLink link, OwnFlowIndex own, long table, LagHistogram lags, int stream, long sumNanos, long now) {
         this.link = link;
-        this.own = own.viewOf(link);
+        this.own = own.viewOf(link.holds());
         this.table = table;
         this.lags = lags;
         this.stream = stream;
@@ -107,10 +104,6 @@ final class OutgoingStream {
         return link.holds();
     }
 
-    int underwayBytes() {
-        return underwayBytes;
-    }
-
     /** Whether all flows have been sent; some may not be acknowledged yet. */
     boolean hasSentAll() {
         return state == State.LIVE || state == State.REPAIRING;
@@ -118,7 +111,7 @@ final class OutgoingStream {
 
     /** Whether the peer has acknowledged the whole initial sync, which means that it has stored this node's flows. */
     boolean isSyncAcknowledged() {
-        return hasSentAll() && (underway.isEmpty() || underway.getFirst().number() - syncEnd > 0);
+        return hasSentAll() && (inFlight.isEmpty() || inFlight.getFirst().number() - syncEnd > 0);
     }
 
     /** Returns the number of flows that are withheld from the peer because its Weir version does not support them. */
@@ -128,7 +121,7 @@ final class OutgoingStream {
 
     /** Counts the flows that the peer may lack: the unacknowledged ones, and those that its version cannot store. */
     long unacknowledged() {
-        return own.hidden() + (underway.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
+        return own.hidden() + (inFlight.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
     }
 
     /** Queues the opening or closing of a flow. {@code at} is the time at which the data path reported it. */
@@ -153,15 +146,14 @@ final class OutgoingStream {
     }
 
     /** Adds a flow to the current frame. Returns false if the send queue overflowed and the stream was restarted. */
-    private boolean add(boolean open, FlowRecord whole, long now) {
-        FlowRecord flow = link.readsCloseFlags() ? whole : whole.withCloseFlags(CloseFlags.NONE);
+    private boolean add(boolean open, FlowRecord original, long now) {
+        FlowRecord flow = link.readsCloseFlags() ? original : original.withCloseFlags(CloseFlags.NONE);
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // Start a new frame if the current one is old. A frame has only one timestamp: the time when its first flow was
-        // added. The peer uses that timestamp to compute the age of every flow in the frame. So if a flow were added
-        // 1 s after the first flow, the peer would overestimate its age by 1 s.
-        if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
+        // Start a new frame if the current one is old. The peer computes the ages of all flows in a frame from the
+        // time at which the first flow was added, and would overestimate the age of a flow that is added much later.
+        if (now - batchSince <= SCAN_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }
         flush(now);
@@ -187,10 +179,10 @@ final class OutgoingStream {
 
     /** Called when a scan of the flow table starts. Tells the peer which hash buckets of flows it will receive. */
     void begin(long now) {
-        walkedBuckets = requestedBuckets();
+        scannedBuckets = requestedBuckets();
         requested = new BitSet();
         flush(now);
-        enqueue(new FlowFrame.Begin(head(now), walkedBuckets), now);
+        enqueue(new FlowFrame.Begin(head(now), scannedBuckets), now);
         // Check the state again, because enqueue() restarts the stream if the queue overflows.
         if (state != State.HELLO_SENT) {
             state = state == State.WAITING ? State.SYNCING : State.REPAIRING;
@@ -202,11 +194,11 @@ final class OutgoingStream {
     }
 
     boolean hasRoom() {
-        return queue.isEmpty() && underway.size() < WINDOW;
+        return queue.isEmpty() && inFlight.size() < WINDOW;
     }
 
     void walked(FlowRecord flow, long fingerprint, long now) {
-        if (isSyncing() && own.shows(flow) && walkedBuckets.get(FlowFingerprint.bucket(fingerprint))) {
+        if (isSyncing() && own.shows(flow) && scannedBuckets.get(FlowFingerprint.bucket(fingerprint))) {
             add(true, flow, now);
         }
     }
@@ -231,21 +223,21 @@ final class OutgoingStream {
         }
         // The initial sync to this peer may have to wait until a scan for other peers ends. Repeat HELLO meanwhile.
         // Otherwise the peer would stop waiting for our flows, and report itself ready without them.
-        if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && underway.isEmpty()) {
+        if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && inFlight.isEmpty()) {
             enqueueHello(now);
         }
         if (state == State.LIVE && now - lastSum >= sumNanos) {
             sendDigest(now);
         }
         // As in Nagle's algorithm, send events at once if all frames are acknowledged, and batch them otherwise.
-        if (!batch.isEmpty() && (batchEvents > 0 && underway.isEmpty() || now - batchSince >= linger())) {
+        if (!batch.isEmpty() && (batchEvents > 0 && inFlight.isEmpty() || now - batchSince >= linger())) {
             flush(now);
         }
         send();
     }
 
     private long linger() {
-        return batchEvents > 0 ? LINGER_NANOS : WALK_LINGER_NANOS;
+        return batchEvents > 0 ? LINGER_NANOS : SCAN_LINGER_NANOS;
     }
 
     /** Sends a checksum of all flows now, unless a sync or a resend is still in progress. */
@@ -287,15 +279,15 @@ final class OutgoingStream {
     }
 
     private void acknowledged(int upTo, long now) {
-        while (!underway.isEmpty() && underway.peek().number() - upTo <= 0) {
-            Sent sent = underway.remove();
+        while (!inFlight.isEmpty() && inFlight.peek().number() - upTo <= 0) {
+            Sent sent = inFlight.remove();
             underwayBytes -= sent.bytes();
             openingsAcknowledged = sent.openings();
             if (sent.events() > 0) {
                 lags.add(now - sent.oldest(), sent.events(), now);
             }
         }
-        if (state == State.HELLO_SENT && underway.isEmpty()) {
+        if (state == State.HELLO_SENT && inFlight.isEmpty()) {
             state = State.WAITING;
         }
     }
@@ -313,7 +305,7 @@ final class OutgoingStream {
         batch.clear();
         batchEvents = 0;
         queue.clear();
-        underway.clear();
+        inFlight.clear();
         underwayBytes = 0;
         requested = new BitSet();
     }
@@ -351,14 +343,13 @@ final class OutgoingStream {
             return;
         }
         queue.add(frame);
-        underway.add(new Sent(number, frame.length, events, oldest, own.openings()));
+        inFlight.add(new Sent(number, frame.length, events, oldest, own.openings()));
         underwayBytes += frame.length;
         send();
     }
 
     private void send() {
         while (!queue.isEmpty() && link.offer(queue.peek())) {
-
             bytesSent += queue.remove().length;
         }
     }

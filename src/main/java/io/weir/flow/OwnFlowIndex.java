@@ -18,10 +18,7 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /**
-     * The flows that an older peer may not support, grouped by kind. They are tracked separately so that they can be
-     * left out of the checksums for such a peer.
-     */
+    /** The flows that an older peer may not support, by kind. The checksums for such a peer must leave them out. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** The factory for the values of {@link #special}. It is a field, to avoid allocating a lambda per flow. */
@@ -100,8 +97,8 @@ final class OwnFlowIndex {
         special.values().forEach(FlowFingerprintSet::clear);
     }
 
-    View viewOf(PeerLink peer) {
-        return new View(peer.holds());
+    View viewOf(FlowKind holds) {
+        return new View(holds);
     }
 
     /** The subset of this node's flows that is sent to one peer. It omits flows that need a feature the peer lacks. */

@@ -11,7 +11,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -39,16 +38,14 @@ final class ReplicatedFlows {
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * When the replica table is full, this node cannot store more of the peer's flows. It requests the missing flows
-     * again once 1/16 of the table is free. Asking sooner would be wasteful, because the peer always resends whole hash
-     * buckets of flows.
+     * Flows that did not fit are requested again once 1/16 of the replica table is free. Asking sooner would be
+     * wasteful, because the peer always resends whole hash buckets.
      */
     private static final int FREE_PART = 16;
 
     /**
-     * Limits the number of flow hashes that are kept for one peer. The limit is the replica table's size times this
-     * factor. If the peer has more flows, it counts as out of sync. This node requests the missing flows once 1/16 of
-     * the limit is free again.
+     * The limit for one peer's flow hashes, as a multiple of the replica table's size. A peer with more flows counts as
+     * out of sync. The missing flows are requested once 1/16 of the limit is free again.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -205,9 +202,7 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Cleans up the replicas of flows that this peer no longer reports. For each replica, the first matching rule
-     * applies:
-     *
+     * Cleans up the replicas of flows that this peer no longer reports. The first matching rule applies:
      * <ol>
      * <li>If another peer reports the flow, the replica is reassigned to that peer.
      * <li>If this peer has lost its flow table, the flow may still be open, so this node takes it over.
@@ -217,8 +212,7 @@ final class ReplicatedFlows {
      * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
      * not know which replicas the other nodes hold.
      *
-     * @param all whether all peers have sent all of their flows. If false, the cleanup is postponed for up to
-     *     {@link #DROP_NANOS}
+     * @param all whether all peers have sent all of their flows. If not, the cleanup waits up to {@link #DROP_NANOS}
      */
     void drop(boolean all, long now) {
         if (!unreported || !all && now - unreportedSince < DROP_NANOS) {
@@ -228,27 +222,25 @@ final class ReplicatedFlows {
         shadows.noteTable(owner, table);
     }
 
-    private void dropUnreported(boolean claims) {
+    private void dropUnreported(boolean takeOver) {
         Map<NodeId, List<FlowRecord>> others = new TreeMap<>();
         Predicate<FlowRecord> ownerless = flow -> {
             if (flows.contains(flows.of(flow))) {
                 return false;
             }
-            Optional<NodeId> other = owners.otherOwner(owner, flow);
-            other.ifPresentOrElse(
-                    peer -> {
-                        List<FlowRecord> batch = others.computeIfAbsent(peer, _ -> new ArrayList<>());
-                        batch.add(flow);
-                        if (batch.size() == HAND_OVER_BATCH) {
-                            shadows.handOver(owner, peer, others.remove(peer));
-                        }
-                    },
-                    // This replica may have overwritten the replica of a flow from another peer. So ask the other peers
-                    // to resend any flow with these addresses and ports.
-                    () -> owners.requestFromOthers(owner, flow));
-            return other.isEmpty();
+            NodeId other = owners.otherOwner(owner, flow).orElse(null);
+            if (other == null) {
+                owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's replica
+                return true;
+            }
+            List<FlowRecord> batch = others.computeIfAbsent(other, _ -> new ArrayList<>());
+            batch.add(flow);
+            if (batch.size() == HAND_OVER_BATCH) {
+                shadows.handOver(owner, other, others.remove(other));
+            }
+            return false;
         };
-        if (claims) {
+        if (takeOver) {
             shadows.claim(owner, ownerless);
         } else {
             shadows.removeIf(owner, ownerless);
@@ -262,81 +254,66 @@ final class ReplicatedFlows {
      * old table. Becomes false once this node has taken over the old table's flows.
      */
     private boolean isOtherTable() {
-        OptionalLong before = shadows.table(owner);
-        return before.isPresent() && before.getAsLong() != table;
+        return shadows.table(owner).orElse(table) != table;
     }
 
-    /** Applies the peer's reports of opened and closed flows. {@code late} is their network delay in milliseconds. */
-    void apply(List<Change> changes, long late, long now) {
+    void apply(List<Change> changes, long delayMillis, long now) {
         long maxRemembered = maxRemembered();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
         List<FlowRecord> open = new ArrayList<>(changes.size());
-        List<FlowRecord> both = new ArrayList<>();
+        List<FlowRecord> contested = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
         for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
             flows.prefetch(fingerprints, i);
             Change change = changes.get(i);
-            if (!change.open() && owners.isOwn(change.flow())) {
-                applySkippedCloseFlags(changes, fingerprints, i, late, now);
-            }
+            boolean isOwn = owners.isOwn(change.flow());
             if (!change.open()) {
+                if (isOwn) {
+                    applySkippedCloseFlags(changes, fingerprints, i, delayMillis, now);
+                }
                 closed.add(change.flow());
-                continue;
-            }
-            if (!remember(fingerprints[i], maxRemembered)) {
+            } else if (flows.size() >= maxRemembered && !flows.contains(fingerprints[i])) {
+                overfull = true;
                 refused++;
-                continue;
-            }
-            boolean here = owners.isOwn(change.flow());
-            FlowRecord flow = aged(change.flow(), late, here);
-            open.add(flow);
-            if (here) {
-                both.add(flow);
+            } else {
+                flows.put(fingerprints[i]);
+                FlowRecord flow = aged(change.flow(), delayMillis, isOwn);
+                open.add(flow);
+                if (isOwn) {
+                    contested.add(flow);
+                }
             }
         }
         if (!closed.isEmpty()) {
             close(closed);
         }
         if (!open.isEmpty()) {
-            put(open, both, now);
+            put(open, contested, now);
         }
     }
 
     /**
-     * Applies a FIN or RST that would otherwise be missed, because {@link #apply} uses only the last change of each
-     * flow in a batch.
-     *
-     * <p>For example, a batch reports a flow's FIN, and later (at {@code index}) the end of that flow. If this node
-     * forwards the flow too, the FIN must still be applied. Otherwise the flow would stay open in this node's flow
-     * table.
+     * Applies a FIN or RST that the batch reports before the flow's end at {@code index}. {@link #apply} uses only the
+     * last change of each flow, so this node's own copy of the flow would otherwise stay open.
      */
-    private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
+    private void applySkippedCloseFlags(
+            List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
         for (int i = index - 1; i >= 0; i--) {
             if (fingerprints[i] == fingerprints[index]) {
                 Change previous = changes.get(i);
                 if (previous.open() && !previous.flow().closeFlags().isEmpty()) {
-                    apply(List.of(previous), late, now);
+                    apply(List.of(previous), delayMillis, now);
                 }
                 return;
             }
         }
     }
 
-    /** Records the hash of a reported flow. Returns false if the limit for tracked flows is reached. */
-    private boolean remember(long fingerprint, long maxRemembered) {
-        if (flows.size() >= maxRemembered && !flows.contains(fingerprint)) {
-            overfull = true;
-            return false;
-        }
-        flows.put(fingerprint);
-        return true;
-    }
-
-    private static FlowRecord aged(FlowRecord flow, long late, boolean here) {
-        if (!here && late < TransitDelay.NEGLIGIBLE_MILLIS) {
+    private static FlowRecord aged(FlowRecord flow, long delayMillis, boolean isOwn) {
+        if (!isOwn && delayMillis < TransitDelay.NEGLIGIBLE_MILLIS) {
             return flow;
         }
-        return flow.olderBy(late, here ? late + MARGIN.toMillis() : late);
+        return flow.olderBy(delayMillis, isOwn ? delayMillis + MARGIN.toMillis() : delayMillis);
     }
 
     private void close(List<FlowRecord> closed) {
@@ -367,24 +344,23 @@ final class ReplicatedFlows {
         others.forEach((other, carried) -> shadows.handOver(owner, other, carried));
     }
 
-    /** Stores replicas of the open flows. {@code both} lists those that this node also forwards itself. */
-    private void put(List<FlowRecord> open, List<FlowRecord> both, long now) {
+    /** Stores replicas of the open flows. {@code contested} lists those that this node also forwards itself. */
+    private void put(List<FlowRecord> open, List<FlowRecord> contested, long now) {
         Result result = shadows.put(owner, open);
         refused += result.refused().size();
         kept += result.kept().size();
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // result.kept() lists the flows that both this node and the peer still forward. Only one node should forward
-        // each flow, and the other should keep a replica. So request these flows again later, to repeat the decision.
-        // Skip a flow if the peer cannot store a replica of it, because the peer would never give that flow up.
+        // Both nodes still forward the kept flows, so request those flows again later to decide on one owner. Skip a
+        // flow if the peer cannot store a replica of it, because the peer would never give that flow up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));
-        if (!both.isEmpty()) {
-            Set<FlowRecord> still = new HashSet<>(result.kept());
-            still.addAll(result.refused());
-            both.stream().filter(flow -> !still.contains(flow)).forEach(owners::giveUp);
+        if (!contested.isEmpty()) {
+            Set<FlowRecord> stillOwn = new HashSet<>(result.kept());
+            stillOwn.addAll(result.refused());
+            contested.stream().filter(flow -> !stillOwn.contains(flow)).forEach(owners::giveUp);
         }
     }
 }

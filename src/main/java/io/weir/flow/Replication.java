@@ -4,10 +4,7 @@ import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.Set;
 
-/**
- * Receives the inputs of flow replication: the state of links, frames from peers, and
- * membership changes. The methods may be called from any thread. Only {@link #frame} can block.
- */
+/** Receives link states, peers' frames and membership changes, from any thread. Only {@link #frame} can block. */
 public interface Replication {
 
     /** How long other nodes wait before they take over the flows of a peer that has shut down cleanly. */

@@ -57,7 +57,6 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private ReplicationThread(NodeId self, OwnFlows own, Shadows shadows, Duration digests) {
         long now = System.nanoTime();
         this.exchange = new FlowExchange(self, own, shadows, new SecureRandom(), digests.toNanos(), now);
-
         this.thread = Thread.ofPlatform().daemon().name("weir-replication").unstarted(this::run);
     }
 
@@ -123,12 +122,12 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     /** Sets the addresses of this host that could be VIPs. Call this at startup, and whenever they change. */
     public void addresses(Set<IpAddress> current) {
-        enqueue(now -> exchange.addresses(current, now));
+        enqueue(now -> exchange.vipMoves.update(current, now));
     }
 
     /** Reports that the {@code :address-hook} program has routed these addresses to this host. */
     public void routed(Set<IpAddress> moved) {
-        enqueue(now -> exchange.routed(moved, now));
+        enqueue(now -> exchange.vipMoves.routed(moved, now));
     }
 
     /** Reports a configuration change. Peers are then asked to resend the flows whose targets were unknown here. */
@@ -137,10 +136,8 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     }
 
     /**
-     * Verifies the replicated flows now, by comparing checksums with all peers. {@link #status} shows the result.
-     *
-     * @return a future that completes when the comparison has started. From then on, each peer counts as out of sync
-     *     until it has answered
+     * Compares checksums with all peers now. The future completes when the comparison has started. From then on, {@link
+     * #status} shows each peer as out of sync until that peer has answered.
      */
     public CompletableFuture<Void> compareNow() {
         CompletableFuture<Void> begun = new CompletableFuture<>();

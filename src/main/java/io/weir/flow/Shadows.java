@@ -38,10 +38,8 @@ public interface Shadows {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Scans the whole table, and removes each replica of {@code owner} for which {@code gone} returns true. Returns the
-     * number of removed replicas.
-     *
-     * <p>The predicate may call {@link #handOver}, but only for replicas that the scan has already visited.
+     * Scans the whole table, removes the matching replicas of {@code owner}, and returns their number. The predicate
+     * may call {@link #handOver}, but only for replicas that the scan has already visited.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 
@@ -58,10 +56,7 @@ public interface Shadows {
     /** Returns the peers whose flows this table holds, even if an earlier process stored those flows. */
     Set<NodeId> owners();
 
-    /**
-     * Returns the id of the peer's own flow table, as stored by {@link #noteTable}, or empty if none was stored. The id
-     * tells which table the peer's replicas came from. It survives a restart.
-     */
+    /** Returns the id of the flow table that the peer's replicas came from, if known. The id survives a restart. */
     OptionalLong table(NodeId owner);
 
     /** Records the id of a peer's flow table. Call this before storing the peer's first replicated flow. */
@@ -76,8 +71,6 @@ public interface Shadows {
     long capacity();
 
     /**
-     * The result of {@link #put}.
-     *
      * @param stored the number of flows now stored as replicas, including local flows that the peer has taken over
      * @param kept the flows that were not stored, because this node keeps forwarding them itself
      * @param refused the flows that did not fit into the table

@@ -7,51 +7,50 @@ import java.util.List;
  * One scan of this node's flow table. The scan sends the flows to every peer that requested them before it began, and
  * corrects the {@link OwnFlowIndex}.
  *
- * <p>The scan runs at the speed of the slowest peer. If a peer accepts no data for five seconds, the scan continues
- * without that peer.
+ * <p>The scan runs at the speed of the slowest peer. A peer that accepts no data for five seconds is left out.
  */
 final class TableSync implements AutoCloseable {
 
     private static final long STALL_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final OwnFlows.Walk walk;
-    private final OwnFlowIndex carried;
+    private final OwnFlowIndex index;
     private final List<OutgoingStream> peers;
-    private long lastSlice;
+    private long lastBatchAt;
 
-    TableSync(OwnFlows own, OwnFlowIndex carried, List<OutgoingStream> peers, long now) {
-        carried.begin();
+    TableSync(OwnFlows own, OwnFlowIndex index, List<OutgoingStream> peers, long now) {
+        index.begin();
         peers.forEach(peer -> peer.begin(now));
         this.walk = own.walk();
-        this.carried = carried;
+        this.index = index;
         this.peers = new ArrayList<>(peers);
-        this.lastSlice = now;
+        this.lastBatchAt = now;
     }
 
     /** Sends the next batch of flows, if every peer's send window has space. Returns false once the scan is done. */
     boolean step(long now) {
         peers.removeIf(peer -> !peer.isSyncing());
-        if (!peers.stream().allMatch(OutgoingStream::hasRoom)) {
-            if (now - lastSlice >= STALL_TIMEOUT_NANOS) {
+        if (!canStep()) {
+            if (now - lastBatchAt >= STALL_TIMEOUT_NANOS) {
                 peers.stream().filter(peer -> !peer.hasRoom()).forEach(peer -> peer.restart(now));
             }
             return true;
         }
-        lastSlice = now;
-        List<FlowRecord> slice = new ArrayList<>();
-        boolean more = walk.next(slice::add);
-        long[] fingerprints = carried.flows().of(slice);
+        lastBatchAt = now;
+        List<FlowRecord> batch = new ArrayList<>();
+        boolean more = walk.next(batch::add);
+        long[] fingerprints = index.flows().of(batch);
         for (int i = 0; i < fingerprints.length; i++) {
-            carried.flows().prefetch(fingerprints, i);
-            carried.put(slice.get(i), fingerprints[i]);
+            index.flows().prefetch(fingerprints, i);
+            index.put(batch.get(i), fingerprints[i]);
         }
         for (OutgoingStream peer : peers) {
             for (int i = 0; i < fingerprints.length; i++) {
-                peer.walked(slice.get(i), fingerprints[i], now);
+                peer.walked(batch.get(i), fingerprints[i], now);
             }
         }
         if (!more) {
-            carried.end();
+            index.end();
             peers.forEach(peer -> peer.end(now));
         }
         return more;

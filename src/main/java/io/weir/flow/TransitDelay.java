@@ -7,37 +7,32 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Normally, the time that a flow spent in replication is added to the flow's age. That needs a copy of the flow
-     * record, so a delay below this value may be ignored. This is safe, because the data path compares ages with a
-     * tolerance of 500 ms.
+     * A shorter delay need not be added to a flow's age, which saves a copy of the flow record. This is safe, because
+     * the data path compares ages with a tolerance of 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 
-    private static final long CREEP = 10_000;
+    private static final long DRIFT_INTERVAL_MILLIS = 10_000;
 
     private boolean begun;
     private long fastest;
-    private long crept;
+    private long driftAppliedAt;
     private int lastSent;
-    private long sender;
+    private long senderClock;
 
-    /**
-     * Returns a frame's estimated delay. All times are in milliseconds.
-     *
-     * @param sent the low 32 bits of the sender's clock when it sent the frame
-     */
+    /** Estimates a frame's delay from the low 32 bits of the sender's clock. All times are in milliseconds. */
     long of(int sent, long now) {
         if (!begun) {
             begun = true;
             lastSent = sent;
             fastest = now;
-            crept = now;
+            driftAppliedAt = now;
         }
-        sender += sent - lastSent; // the int difference is correct even if the clock has wrapped
+        senderClock += sent - lastSent; // the int difference is correct even if the clock has wrapped
         lastSent = sent;
-        long steps = (now - crept) / CREEP;
-        crept += steps * CREEP;
-        fastest = Math.min(fastest + steps, now - sender);
-        return now - sender - fastest;
+        long steps = (now - driftAppliedAt) / DRIFT_INTERVAL_MILLIS;
+        driftAppliedAt += steps * DRIFT_INTERVAL_MILLIS;
+        fastest = Math.min(fastest + steps, now - senderClock);
+        return now - senderClock - fastest;
     }
 }

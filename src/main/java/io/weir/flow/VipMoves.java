@@ -78,9 +78,7 @@ final class VipMoves {
         }
     }
 
-    /**
-     * Whether to take over the flow. A closed flow is not taken over, or both its old node and this node would log it.
-     */
+    /** A closed flow is not taken over, or both its old node and this node would log it. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

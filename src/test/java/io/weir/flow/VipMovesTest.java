@@ -84,7 +84,7 @@ class VipMovesTest {
         assertThat(backup.tables.own).containsOnlyKeys(SideBySide.key(0));
 
         int before = backup.tables.probeRequests;
-        backup.exchange.routed(Set.of(VIP), nodes.now());
+        backup.exchange.vipMoves.routed(Set.of(VIP), nodes.now());
         nodes.run(VipMoves.DELAY.plus(MOMENT));
         assertThat(backup.tables.probeRequests).isEqualTo(before + 1);
         backup.packet(0); // the reply to the probe
@@ -95,6 +95,6 @@ class VipMovesTest {
     }
 
     private void hasAddresses(SideBySide.Node node, IpAddress... addresses) {
-        node.exchange.addresses(Set.of(addresses), nodes.now());
+        node.exchange.vipMoves.update(Set.of(addresses), nodes.now());
     }
 }

@@ -20,20 +20,14 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for the same client. The result is normally the newer entry. In two cases, the result also
-     * takes the later of the two expiry times:
-     * <ul>
-     * <li>Both entries have the same server address.
-     * <li>The newer entry has no server, because an operator has cleared it.
-     * </ul>
+     * Merges two entries for the same client. The newer entry wins. It gets the later of the two expiry times if both
+     * entries have the same server address, or if an operator has cleared the newer entry.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
-        PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;
-        boolean outlives =
-                younger.server.isEmpty() || server.map(Endpoint::address).equals(other.server.map(Endpoint::address));
-        return outlives
-                ? new PersistenceEntry(
-                        key, younger.server, younger.age, left.compareTo(other.left) < 0 ? other.left : left)
-                : younger;
+        PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;
+        boolean extend =
+                newer.server.isEmpty() || server.map(Endpoint::address).equals(other.server.map(Endpoint::address));
+        Duration longest = left.compareTo(other.left) < 0 ? other.left : left;
+        return extend ? new PersistenceEntry(key, newer.server, newer.age, longest) : newer;
     }
 }

@@ -58,20 +58,16 @@ public final class PersistenceExchange {
         table.merge(PersistenceFrames.read(frame));
     }
 
-    /**
-     * Removes expired entries and sends changed entries to the peers. Only one thread may call this.
-     *
-     * @param clock supplies the time in milliseconds
-     */
-    public void round(LongSupplier clock) {
-        long began = clock.getAsLong();
+    /** Removes expired entries and sends changed entries to the peers. Only one thread may call this. */
+    public void round(LongSupplier clockMillis) {
+        long began = clockMillis.getAsLong();
         Map<Peer, List<PersistenceEntry>> changes = new HashMap<>();
         peers.values().stream()
                 .filter(peer -> peer.waiting.isEmpty())
                 .forEach(peer -> changes.put(peer, new ArrayList<>()));
         table.sweep((entry, unchanged) -> changes.forEach((peer, entries) -> {
             if (peer.sentAt.isEmpty()
-                    || unchanged.toMillis() <= clock.getAsLong() - peer.sentAt.getAsLong() + OVERLAP_MS) {
+                    || unchanged.toMillis() <= clockMillis.getAsLong() - peer.sentAt.getAsLong() + OVERLAP_MS) {
                 entries.add(entry);
             }
         }));
@@ -85,10 +81,9 @@ public final class PersistenceExchange {
     /** Sends the next few queued frames to each peer. */
     public void flush() {
         for (Peer peer : peers.values()) {
-            for (int i = 0;
-                    i < FRAMES_IN_ROUND && !peer.waiting.isEmpty() && peer.link.test(peer.waiting.element());
-                    i++) {
-                peer.waiting.remove();
+            Deque<byte[]> frames = peer.waiting;
+            for (int i = 0; i < FRAMES_IN_ROUND && !frames.isEmpty() && peer.link.test(frames.element()); i++) {
+                frames.remove();
             }
         }
     }

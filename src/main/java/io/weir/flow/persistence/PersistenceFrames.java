@@ -50,10 +50,8 @@ public final class PersistenceFrames {
         for (PersistenceEntry entry : entries) {
             byte[] client = entry.key().client().address().bytes();
             byte[] server = entry.server().map(known -> known.address().bytes()).orElse(new byte[0]);
-            out.putInt(entry.key().group())
-                    .put((byte) client.length)
-                    .put(client)
-                    .put((byte) entry.key().client().prefixLength());
+            out.putInt(entry.key().group()).put((byte) client.length).put(client);
+            out.put((byte) entry.key().client().prefixLength());
             out.put((byte) server.length).put(server);
             entry.server().ifPresent(known -> out.putShort((short) known.port()));
             out.putInt((int) entry.age().toMillis()).putInt((int) entry.left().toMillis());
@@ -61,11 +59,7 @@ public final class PersistenceFrames {
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    /**
-     * Parses a frame. A frame of a later version yields no entries.
-     *
-     * @throws IllegalArgumentException if the frame is malformed
-     */
+    /** Returns no entries for a frame of a later version. Throws IllegalArgumentException for a malformed frame. */
     static List<PersistenceEntry> read(byte[] frame) {
         return frame.length > 0 && frame[0] != VERSION ? List.of() : Frames.parse(frame, PersistenceFrames::entries);
     }
