@@ -87,7 +87,7 @@ final class DialedConnection implements AutoCloseable {
                 frame = session.reader().next(0);
             }
         } catch (RefusedLinkException refused) {
-            refusals.add(refused.refusal(), session.peer().toString());
+            refusals.add(refused.refusal(), session.peer().describe());
             close();
         } catch (IOException broken) {
             close();

@@ -118,6 +118,11 @@ public record Identity(
         return hostName.orElseGet(node::name);
     }
 
+    /** Names the node in log messages. */
+    String describe() {
+        return name() + " at " + address;
+    }
+
     byte[] bytes() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {

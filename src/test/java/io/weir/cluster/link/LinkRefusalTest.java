@@ -2,11 +2,20 @@ package io.weir.cluster.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import java.io.IOException;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
 
 class LinkRefusalTest {
 
@@ -16,5 +25,26 @@ class LinkRefusalTest {
         String page = Files.readString(Path.of("docs/high-availability.md"));
         assertThat(page.substring(page.indexOf("## Refused connections")))
                 .containsPattern("(?m)^\\|[^|]*`" + refusal.label() + "`[^|]*\\|");
+    }
+
+    @Test
+    void the_log_names_a_peer_that_sends_an_invalid_keepalive_reply() throws Exception {
+        Logger logger = (Logger) LoggerFactory.getLogger(LinkRefusals.class);
+        BlockingQueue<String> lines = new LinkedBlockingQueue<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                lines.add(event.getFormattedMessage());
+            }
+        };
+        appender.start();
+        logger.addAppender(appender);
+        Pair pair = Pair.of(Pair.ONE, Pair.ONE);
+        pair.called.writer().write(EncryptedFrame.ask());
+        try (var _ = new DialedConnection(SocketChannel.open(), pair.caller, new LinkRefusals(System::nanoTime))) {
+            assertThat(lines.poll(10, TimeUnit.SECONDS)).startsWith("cluster: called at 127.0.0.1:7946 does not use");
+        } finally {
+            logger.detachAppender(appender);
+        }
     }
 }
