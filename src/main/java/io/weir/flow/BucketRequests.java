@@ -99,7 +99,7 @@ final class BucketRequests {
         contested.granted(buckets);
     }
 
-    /** Returns the hash buckets to request now. {@code hasRoom} is true if there is space for more of the peer's flows. */
+    /** Returns the hash buckets to request now. {@code hasRoom} refers to the replica table. */
     BitSet due(long now, boolean hasRoom) {
         BitSet due = (BitSet) wanted.clone();
         if (hasRoom && refused.isDue(now)) {

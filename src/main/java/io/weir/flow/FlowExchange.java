@@ -141,8 +141,8 @@ final class FlowExchange {
         NodeId peer = link.peer();
         reconnecting.add(peer);
         orphans.back(peer);
-        outgoing(peer).ifPresent(OutgoingStream::close);
-        outgoing.put(peer, new OutgoingStream(link, index, own.table(), lags, streams, sumNanos, now));
+        OutgoingStream stream = new OutgoingStream(link, index, own.table(), lags, streams, sumNanos, now);
+        Optional.ofNullable(outgoing.put(peer, stream)).ifPresent(OutgoingStream::close);
         streams += 1 << 16;
         incoming(peer).up();
     }
@@ -350,7 +350,7 @@ final class FlowExchange {
                     to.filter(OutgoingStream::hasSentAll).isPresent(),
                     from.isInSync(),
                     shadows.count(peer),
-                    to.map(stream -> stream.underwayBytes).orElse(0),
+                    to.map(stream -> stream.inFlightBytes).orElse(0),
                     to.map(stream -> stream.bytesSent).orElse(0L),
                     from.bytesReceived,
                     to.map(stream -> stream.restarts).orElse(0L) + from.restarts,

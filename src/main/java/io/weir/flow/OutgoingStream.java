@@ -80,7 +80,7 @@ final class OutgoingStream {
     private record Sent(int number, int bytes, int events, long oldest, long openings) {}
 
     // Statistics that are reported in ReplicationStatus.
-    int underwayBytes;
+    int inFlightBytes;
     long bytesSent;
     long restarts;
 
@@ -92,7 +92,7 @@ final class OutgoingStream {
     OutgoingStream(
             PeerLink link, OwnFlowIndex own, long table, LagHistogram lags, int stream, long sumNanos, long now) {
         this.link = link;
-        this.own = own.viewOf(link.holds());
+        this.own = new OwnFlowIndex.View(own, link.holds());
         this.table = table;
         this.lags = lags;
         this.stream = stream;
@@ -281,7 +281,7 @@ final class OutgoingStream {
     private void acknowledged(int upTo, long now) {
         while (!inFlight.isEmpty() && inFlight.peek().number() - upTo <= 0) {
             Sent sent = inFlight.remove();
-            underwayBytes -= sent.bytes();
+            inFlightBytes -= sent.bytes();
             openingsAcknowledged = sent.openings();
             if (sent.events() > 0) {
                 lags.add(now - sent.oldest(), sent.events(), now);
@@ -306,7 +306,7 @@ final class OutgoingStream {
         batchEvents = 0;
         queue.clear();
         inFlight.clear();
-        underwayBytes = 0;
+        inFlightBytes = 0;
         requested = new BitSet();
     }
 
@@ -338,13 +338,13 @@ final class OutgoingStream {
     }
 
     private void enqueue(byte[] frame, int events, long oldest, long now) {
-        if (underwayBytes + frame.length > MAX_UNACKNOWLEDGED_BYTES) {
+        if (inFlightBytes + frame.length > MAX_UNACKNOWLEDGED_BYTES) {
             restart(now);
             return;
         }
         queue.add(frame);
         inFlight.add(new Sent(number, frame.length, events, oldest, own.openings()));
-        underwayBytes += frame.length;
+        inFlightBytes += frame.length;
         send();
     }
 

@@ -97,25 +97,15 @@ final class OwnFlowIndex {
         special.values().forEach(FlowFingerprintSet::clear);
     }
 
-    View viewOf(FlowKind holds) {
-        return new View(holds);
-    }
-
     /** The subset of this node's flows that is sent to one peer. It omits flows that need a feature the peer lacks. */
-    final class View {
-
-        private final FlowKind holds;
-
-        private View(FlowKind holds) {
-            this.holds = holds;
-        }
+    record View(OwnFlowIndex index, FlowKind holds) {
 
         boolean shows(FlowRecord flow) {
             return holds.covers(flow.kind());
         }
 
         private Stream<FlowFingerprintSet> hiddenKinds() {
-            return special.entrySet().stream()
+            return index.special.entrySet().stream()
                     .filter(ofKind -> !holds.covers(ofKind.getKey()))
                     .map(Map.Entry::getValue);
         }
@@ -127,11 +117,11 @@ final class OwnFlowIndex {
 
         /** Counts the flows opened since this process started, except for flows that the peer does not support. */
         long openings() {
-            return Arrays.stream(opened, 0, holds.ordinal() + 1).sum();
+            return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }
 
         long secret() {
-            return flows.secret();
+            return index.flows.secret();
         }
 
         Digest digest() {
@@ -139,7 +129,7 @@ final class OwnFlowIndex {
         }
 
         int[] counts() {
-            int[] counts = flows.counts();
+            int[] counts = index.flows.counts();
             hiddenKinds()
                     .map(FlowFingerprintSet::counts)
                     .forEach(hidden -> Arrays.setAll(counts, bucket -> counts[bucket] - hidden[bucket]));
@@ -147,7 +137,7 @@ final class OwnFlowIndex {
         }
 
         long[] sums() {
-            long[] sums = flows.sums();
+            long[] sums = index.flows.sums();
             hiddenKinds()
                     .map(FlowFingerprintSet::sums)
                     .forEach(hidden -> Arrays.setAll(sums, bucket -> sums[bucket] ^ hidden[bucket]));
