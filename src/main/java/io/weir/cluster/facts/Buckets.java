@@ -3,10 +3,7 @@ package io.weir.cluster.facts;
 import io.weir.policy.Fnv1a;
 import java.util.Arrays;
 
-/**
- * A digest of a set, divided into 64 buckets. Each bucket stores the XOR of its elements' hashes, so the same operation
- * both adds and removes an element.
- */
+/** A digest of a set, divided into 64 buckets. Each bucket stores the XOR of its elements' hashes. */
 final class Buckets {
 
     static final int COUNT = 64;
@@ -18,9 +15,6 @@ final class Buckets {
     }
 
     Buckets(long[] fingerprints) {
-        if (fingerprints.length != COUNT) {
-            throw new IllegalArgumentException(COUNT + " buckets, not " + fingerprints.length);
-        }
         this.fingerprints = fingerprints.clone();
     }
 

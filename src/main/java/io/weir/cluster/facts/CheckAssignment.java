@@ -5,9 +5,10 @@ import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.CheckShare;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
@@ -23,6 +24,7 @@ final class CheckAssignment {
     private static final long NOT_SHARED = 0;
 
     private final NodeId self;
+    private final Runnable onReassigned;
     private OptionalInt checkers;
     private Map<ProxyTarget, HealthCheck> checks = Map.of();
     private long fingerprint = NOT_SHARED;
@@ -32,10 +34,14 @@ final class CheckAssignment {
 
     private Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
 
-    /** @param checkers the number of nodes that check each target; empty means all */
-    CheckAssignment(NodeId self, OptionalInt checkers) {
+    /**
+     * @param checkers the number of nodes that check each target; empty means all
+     * @param onReassigned called when the result of {@link #elsewhere} has changed
+     */
+    CheckAssignment(NodeId self, OptionalInt checkers, Runnable onReassigned) {
         this.self = self;
         this.checkers = checkers;
+        this.onReassigned = onReassigned;
     }
 
     /** Sets how many nodes check each target. Returns whether the configuration hash ({@link #fingerprint}) changed. */
@@ -56,14 +62,13 @@ final class CheckAssignment {
                 .mapToLong(entry -> fingerprint(entry.getKey(), entry.getValue()))
                 .reduce(0, (one, other) -> one ^ other);
         long updated = (all ^ checks.size()) * 31 + checkers.orElse(0);
-        fingerprint = checkers.isEmpty() || checks.isEmpty() ? NOT_SHARED : updated == NOT_SHARED ? 1 : updated;
+        long nonZero = updated == NOT_SHARED ? 1 : updated;
+        fingerprint = checkers.isEmpty() || checks.isEmpty() ? NOT_SHARED : nonZero;
+        reassign();
         return fingerprint != before;
     }
 
-    /**
-     * Hashes a target and its health check as text. {@code hashCode()} is unsuitable, because its result differs
-     * between processes.
-     */
+    /** Hashes a target and its health check as text, because {@code hashCode()} differs between processes. */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
         byte[] text =
                 (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);
@@ -79,18 +84,18 @@ final class CheckAssignment {
         return fingerprint != NOT_SHARED;
     }
 
-    /** Records the hash of a peer's health check configuration, and returns whether that hash has changed. */
-    boolean peerReported(NodeId peer, long other) {
-        return !Long.valueOf(other).equals(peers.put(peer, other));
+    void peerReported(NodeId peer, long peerFingerprint) {
+        if (!Objects.equals(peers.put(peer, peerFingerprint), peerFingerprint)) {
+            reassign();
+        }
     }
 
     void forget(NodeId peer) {
         peers.remove(peer);
+        reassign();
     }
 
-    /** Recomputes which nodes check each target. Returns whether the checks delegated to peers have changed. */
-    boolean reassign() {
-        Map<ProxyTarget, Set<NodeId>> before = elsewhere;
+    private void reassign() {
         Set<NodeId> nodes = nodes();
         Map<ProxyTarget, Set<NodeId>> others = new HashMap<>();
         if (nodes.size() > checkers.orElse(Integer.MAX_VALUE)) {
@@ -101,14 +106,15 @@ final class CheckAssignment {
                 }
             }
         }
-        elsewhere = Map.copyOf(others);
-        return !elsewhere.equals(before);
+        if (!others.equals(elsewhere)) {
+            elsewhere = Map.copyOf(others);
+            onReassigned.run();
+        }
     }
 
     /** Returns this node and the peers with which it divides the health checks. */
     private Set<NodeId> nodes() {
-        Set<NodeId> nodes = new TreeSet<>();
-        nodes.add(self);
+        Set<NodeId> nodes = new TreeSet<>(Set.of(self));
         peers.forEach((peer, other) -> {
             if (isShared() && other == fingerprint) {
                 nodes.add(peer);
@@ -117,8 +123,17 @@ final class CheckAssignment {
         return nodes;
     }
 
-    Optional<HealthCheck> check(ProxyTarget target) {
-        return Optional.ofNullable(checks.get(target));
+    /** Returns how much later than a peer this node may see a target recover, as nodes check at different moments. */
+    long recoveryMs(ProxyTarget target) {
+        HealthCheck check = checks.get(target);
+        if (check == null) {
+            return 0;
+        }
+        // A slow check delays the next one, by at most the timeout rounded up to whole intervals.
+        long intervals = Math.ceilDiv(
+                check.timeout().toMillis(), Math.max(1, check.interval().toMillis()));
+        Duration allChecks = check.interval().multipliedBy(intervals * check.healthyThreshold());
+        return allChecks.plus(check.timeout()).toMillis();
     }
 
     /** Maps each target that this node does not check to the peers that do check it. */

@@ -1,9 +1,4 @@
 package io.weir.cluster.facts;
 
-/**
- * The two clocks of a host, read at the same time.
- *
- * @param now the monotonic clock, in milliseconds
- * @param wall the wall clock, in milliseconds since 1970; it may jump
- */
+/** A host's monotonic clock ({@code now}) and its Unix time ({@code wall}), which may jump. Both are in ms. */
 public record ClockReading(long now, long wall) {}

@@ -22,12 +22,7 @@ final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /**
-     * Lists this node's check results, open circuit breakers and drains. Only the given {@code kinds} are included.
-     * Drains and open circuit breakers that the cluster already knows about are left out.
-     *
-     * @param store the cluster's shared state
-     */
+    /** Lists the decisions of these kinds, except for drains and open circuit breakers that the cluster knows. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -51,8 +46,7 @@ final class CurrentDecisions {
             }
         });
         conditions.circuits().forEach((target, circuit) -> {
-            if (circuit instanceof Circuit.Open open
-                    && open.held()) { // share only circuit breakers that an operator opened manually
+            if (circuit instanceof Circuit.Open open && open.held()) { // only breakers that an operator has opened
                 decisions.add(new Decision.Opened(target, true, open.why()));
             }
         });
@@ -71,21 +65,18 @@ final class CurrentDecisions {
      * have cancelled a drain while this node was down.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
-        HybridTime first = new HybridTime(0, 0, self);
+        HybridTime oldest = new HybridTime(0, 0, self);
         Map<FactKey, SharedFact> facts = new TreeMap<>();
         BiConsumer<ProxyTarget, SharedFact> add = (target, fact) -> facts.put(new FactKey(target, fact.kind()), fact);
         conditions
                 .forced()
-                .forEach((target, healthy) -> add.accept(target, new SharedFact.Forced(Optional.of(healthy), first)));
+                .forEach((target, healthy) -> add.accept(target, new SharedFact.Forced(Optional.of(healthy), oldest)));
         for (Decision decision : of(conditions)) {
+            ProxyTarget target = decision.target();
             if (decision instanceof Decision.Drained drained) {
-                add.accept(
-                        drained.target(),
-                        new SharedFact.Drain(first, LocalDecisions.timeout(drained), Optional.empty()));
+                add.accept(target, new SharedFact.Drain(oldest, LocalDecisions.timeout(drained), Optional.empty()));
             } else if (decision instanceof Decision.Opened opened) {
-                add.accept(
-                        opened.target(),
-                        new SharedFact.Circuit(1, true, true, FactWriter.shortened(opened.why()), first));
+                add.accept(target, new SharedFact.Circuit(1, true, true, FactWriter.shortened(opened.why()), oldest));
             }
         }
         return facts;

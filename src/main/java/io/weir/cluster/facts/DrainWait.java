@@ -5,11 +5,14 @@ import io.weir.engine.Conditions;
 import io.weir.flow.Replication;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
+import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact.Drain;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -22,17 +25,31 @@ import java.util.function.Predicate;
  * <p>When a node dies or leaves, its connections stay open, but are not counted until another node takes them over. A
  * drain therefore keeps using the absent node's last count until all of that node's flows have been taken over, and for
  * a grace period after that.
+ *
+ * <p>A connection is counted twice if its requests and replies pass through different nodes, and for a few seconds
+ * after a failover.
  */
 public final class DrainWait {
 
     /** After a peer dies, a drain waits at least this long, so that other nodes can take over the peer's flows. */
     static final long MIN_HOLD_MS = 10_000;
 
+    /** The remaining connections in a target's current drain. Counts for its earlier drains are ignored. */
+    private static final class Counts {
+        private final HybridTime drain;
+        private final Map<NodeId, Long> peers = new TreeMap<>();
+        private Optional<Count> own = Optional.empty();
+
+        Counts(HybridTime drain) {
+            this.drain = drain;
+        }
+    }
+
     private boolean isShared;
-    private final boolean isClaimed;
+    private final boolean flowsAreTakenOver;
     private final FactNetwork network;
     private final FactListener listener;
-    private final DrainCounts drainCounts = new DrainCounts();
+    private final Map<ProxyTarget, Counts> targets = new TreeMap<>();
 
     /** For each live peer, whether it takes part in cluster-wide drains. */
     private final Map<NodeId, Boolean> living = new TreeMap<>();
@@ -42,12 +59,11 @@ public final class DrainWait {
 
     private Set<NodeId> participants = Set.of();
     private long holdMs = MIN_HOLD_MS;
-    private Predicate<NodeId> isHeld = _ -> false;
+    private Predicate<NodeId> hasUnclaimedFlows = _ -> false;
 
-    /** @param isClaimed whether the surviving nodes take over the connections of a dead node */
-    DrainWait(boolean isShared, boolean isClaimed, FactNetwork network, FactListener listener) {
+    DrainWait(boolean isShared, boolean flowsAreTakenOver, FactNetwork network, FactListener listener) {
         this.isShared = isShared;
-        this.isClaimed = isClaimed;
+        this.flowsAreTakenOver = flowsAreTakenOver;
         this.network = network;
         this.listener = listener;
     }
@@ -70,7 +86,7 @@ public final class DrainWait {
 
     /** Sets a predicate that tells whether an absent peer still has flows that no other node has taken over. */
     public void unclaimedFlows(Predicate<NodeId> held) {
-        isHeld = held;
+        hasUnclaimedFlows = held;
     }
 
     /** Restores the drains after a restart. The drains wait for each of {@code peers} to rejoin, up to a timeout. */
@@ -79,10 +95,9 @@ public final class DrainWait {
         if (isShared) {
             peers.forEach(peer -> departed.put(peer, now + holdMs));
         }
-        conditions
-                .drains()
-                .forEach(
-                        (target, drain) -> counted(Map.of(target, drain.course().current())));
+        for (var drain : conditions.drains().entrySet()) {
+            counted(Map.of(drain.getKey(), drain.getValue().course().current()));
+        }
     }
 
     /** Adds a peer that joined or restarted. Until it reports otherwise, it is assumed to take part in drains. */
@@ -103,17 +118,14 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /**
-     * Handles a peer's clean shutdown. The peer may just be restarting, so the other nodes wait for
-     * {@link Replication#ABSENCE} before they take over its flows. A drain must therefore wait that much longer.
-     */
+    /** After a clean shutdown, the flows are taken over {@link Replication#ABSENCE} later, so a drain waits longer. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }
 
     private void gone(NodeId id, long until) {
         boolean tookPart = Boolean.TRUE.equals(living.remove(id));
-        if (tookPart && isShared && isClaimed) {
+        if (tookPart && isShared && flowsAreTakenOver) {
             departed.put(id, until);
         } else {
             forget(id);
@@ -122,7 +134,7 @@ public final class DrainWait {
     }
 
     void tick(long now) {
-        departed.replaceAll((id, until) -> isHeld.test(id) ? Math.max(until, now + holdMs) : until);
+        departed.replaceAll((id, until) -> hasUnclaimedFlows.test(id) ? Math.max(until, now + holdMs) : until);
         Set<NodeId> waitedFor = new TreeSet<>(departed.keySet());
         departed.values().removeIf(until -> now >= until);
         waitedFor.stream().filter(id -> !departed.containsKey(id)).forEach(this::forget);
@@ -130,12 +142,21 @@ public final class DrainWait {
     }
 
     private void forget(NodeId id) {
-        drainCounts.forget(id).forEach(this::reportDrainCounts);
+        targets.forEach((target, counts) -> {
+            if (counts.peers.remove(id) != null) {
+                reportDrainCounts(target);
+            }
+        });
     }
 
     /** Tracks a target's drain. If the target is not configured here, reports 0 connections to the peers. */
     void follow(ProxyTarget target, Drain drain, boolean isConfigured) {
-        drainCounts.follow(target, drain);
+        Counts counts = targets.get(target);
+        if (!drain.isDrained()) {
+            targets.remove(target);
+        } else if (counts == null || !counts.drain.equals(drain.began())) {
+            targets.put(target, new Counts(drain.began()));
+        }
         if (!isConfigured) {
             counted(Map.of(target, 0L));
         }
@@ -146,15 +167,28 @@ public final class DrainWait {
         List<Count> counts = new ArrayList<>();
         new TreeMap<>(remaining)
                 .forEach((target, connections) ->
-                        drainCounts.own(target, connections).ifPresent(counts::add));
+                        setOwnCount(target, connections).ifPresent(counts::add));
         if (isShared) {
             living.keySet().forEach(peer -> network.sendAll(peer, FactWriter.counts(counts)));
         }
     }
 
+    /** Stores and returns this node's count for a target. Returns empty if the target has no drain. */
+    private Optional<Count> setOwnCount(ProxyTarget target, long connections) {
+        Counts counts = targets.get(target);
+        if (counts == null) {
+            return Optional.empty();
+        }
+        counts.own = Optional.of(new Count(target, counts.drain, connections));
+        return counts.own;
+    }
+
     void received(NodeId from, List<Count> counts) {
         for (Count count : counts) {
-            if (drainCounts.update(from, count)) {
+            Counts known = targets.get(count.target());
+            if (known != null
+                    && known.drain.equals(count.drain())
+                    && !Objects.equals(known.peers.put(from, count.connections()), count.connections())) {
                 reportDrainCounts(count.target());
             }
         }
@@ -162,36 +196,35 @@ public final class DrainWait {
 
     /** Resends this node's connection counts to all peers, in case earlier messages were lost. */
     void repeat(Predicate<ProxyTarget> isKnown, Predicate<ProxyTarget> isConfigured) {
-        drainCounts.retain(isKnown);
-        drainCounts.drained().stream().filter(isConfigured.negate()).forEach(target -> drainCounts.own(target, 0));
+        targets.keySet().removeIf(isKnown.negate());
+        targets.keySet().stream().filter(isConfigured.negate()).forEach(target -> setOwnCount(target, 0));
         living.keySet().forEach(this::repeat);
     }
 
     private void repeat(NodeId peer) {
-        network.sendAll(peer, FactWriter.counts(drainCounts.own()));
+        List<Count> own =
+                targets.values().stream().flatMap(counts -> counts.own.stream()).toList();
+        network.sendAll(peer, FactWriter.counts(own));
     }
 
     void reportDrainCounts(ProxyTarget target) {
-        if (isShared) {
-            drainCounts
-                    .drain(target)
-                    .ifPresent(drain -> listener.drainCounts(target, drain, drainCounts.peers(target)));
+        Counts counts = targets.get(target);
+        if (isShared && counts != null) {
+            listener.drainCounts(target, counts.drain, Map.copyOf(counts.peers));
         }
     }
 
     private void reportParticipants() {
-        Set<NodeId> now = new TreeSet<>();
+        Set<NodeId> current = new TreeSet<>();
         if (isShared) {
-            now.addAll(departed.keySet());
-            living.forEach((id, takesPart) -> {
-                if (takesPart) {
-                    now.add(id);
-                }
-            });
+            current.addAll(departed.keySet());
+            living.keySet().stream()
+                    .filter(id -> living.getOrDefault(id, false))
+                    .forEach(current::add);
         }
-        if (!now.equals(participants)) {
-            participants = now;
-            listener.participants(now);
+        if (!current.equals(participants)) {
+            participants = current;
+            listener.participants(current);
         }
     }
 }

@@ -4,14 +4,11 @@ import io.weir.flow.Frames;
 import io.weir.policy.FactCounts;
 import java.util.function.Consumer;
 
-/**
- * Counts the updates that this node and its peers exchange about the state of targets. This class also parses the
- * received frames, and counts the malformed ones.
- */
+/** Counts the facts that this node exchanges with its peers, and the frames that it cannot read. */
 final class FactCounters {
 
-    long said;
-    long heard;
+    long sent;
+    long received;
     long changed;
     long exchanges;
     long agreed;
@@ -20,11 +17,7 @@ final class FactCounters {
     private long malformed;
     private long otherVersion;
 
-    /**
-     * Parses a frame and passes it to the handler. A frame with an unknown protocol version is counted and dropped.
-     *
-     * @return false if the frame is malformed
-     */
+    /** Passes a frame to the handler, unless its version is unknown. Returns false if the frame is malformed. */
     boolean read(byte[] frame, Consumer<FactFrame> handler) {
         if (FactReader.isOfAnotherVersion(frame)) {
             otherVersion++;
@@ -49,6 +42,6 @@ final class FactCounters {
 
     FactCounts counts(long known) {
         return new FactCounts(
-                known, said, heard, changed, exchanges, agreed, ahead, malformed, otherVersion, noRoom, 0);
+                known, sent, received, changed, exchanges, agreed, ahead, malformed, otherVersion, noRoom, 0);
     }
 }

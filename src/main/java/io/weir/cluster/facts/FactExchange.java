@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 public final class FactExchange {
 
     /** The minimum delay between re-enabling health sharing and resending failed check results to the peers. */
-    private static final long ANSWER_MS = 1_000;
+    private static final long REPEAT_FAILURES_MS = 1_000;
 
     private final NodeId self;
     private final SharedKinds shared;
@@ -64,9 +64,8 @@ public final class FactExchange {
         this.peers = new FactPeers(start.now());
         this.store = new FactStore(interval);
         this.local = new LocalDecisions(self);
-        this.trust = new HealthTrust(
-                new CheckAssignment(self, sync.checkers()), sync.health(), peers, store, local, listener);
-        this.sender = new FactSender(network, random, peers, store, shared, trust, counters);
+        this.trust = new HealthTrust(self, shared, peers, store, local, listener);
+        this.sender = new FactSender(network, random, peers, store, shared, trust.assignment, counters);
         this.conflicts = new HealthConflicts(store, local, trust);
         this.drains = new DrainWait(shared.contains(Kind.DRAIN), sync.conntrack(), network, listener);
         this.nextExchange = start.now() + random.nextLong(this.interval);
@@ -77,8 +76,7 @@ public final class FactExchange {
      * change on a peer overrides it. Call this method before any other. The engine receives the restored state when
      * {@link #configured} is first called.
      *
-     * @param draining the peers that may still have connections to a draining target. The drain waits for these peers
-     *     to rejoin
+     * @param draining the peers that may have connections to a draining target. The drain waits for them to rejoin
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -113,18 +111,18 @@ public final class FactExchange {
     /** Sends this node's health, circuit and drain decisions to the peers, if they change the shared state. */
     public void decided(List<Decision> decisions, ClockReading clock) {
         Set<FactKey> keys = new TreeSet<>();
-        Map<FactKey, SharedFact> standing = new TreeMap<>();
+        Map<FactKey, SharedFact> current = new TreeMap<>();
         for (Decision decision : decisions) {
             FactKey key = new FactKey(decision.target(), decision.kind());
             if (shared.contains(key.kind())) {
                 local.toFact(decision, store.get(key), trust::isTrusted, reportsHealthy(), clock.wall())
                         .filter(fact -> trust.mayShare(decision) && put(key, fact, clock))
                         .ifPresent(_ -> keys.add(key));
-                store.get(key).ifPresent(fact -> standing.put(key, fact));
+                store.get(key).ifPresent(fact -> current.put(key, fact));
             }
         }
         publish(keys, clock);
-        learned(standing); // tell the engine the cluster's state, which may differ from the local decisions
+        learned(current); // tell the engine the cluster's state, which may differ from the local decisions
     }
 
     /** Sends the operator's health overrides to the peers. An empty value removes a target's override. */
@@ -157,12 +155,12 @@ public final class FactExchange {
         if (!shared.contains(key.kind())) {
             return false;
         }
-        boolean taken = put(key, local.stampManual(decision, store.get(key), clock.wall()), clock);
-        if (taken) {
+        boolean stored = put(key, local.stampManual(decision, store.get(key), clock.wall()), clock);
+        if (stored) {
             publish(Set.of(key), clock);
             learned(Map.of(key, store.get(key).orElseThrow()));
         }
-        return taken;
+        return stored;
     }
 
     private void publish(Set<FactKey> keys, ClockReading clock) {
@@ -174,9 +172,8 @@ public final class FactExchange {
         return drains;
     }
 
-    /** Records the health check definition of each configured target, even if only peers run that check. */
     public void checks(Map<ProxyTarget, HealthCheck> all, ClockReading clock) {
-        sendChecks(trust.setChecks(all), clock);
+        sendChecks(trust.assignment.setChecks(all), clock);
     }
 
     /**
@@ -186,23 +183,25 @@ public final class FactExchange {
      * @param own supplies this node's target state; called after sharing has started, so that no change is missed
      */
     public void share(Sync sync, Supplier<Conditions> own, ClockReading clock) {
-        SharedKinds.Change change = shared.update(sync);
-        trust.share(sync.health());
-        boolean checksChanged = trust.setCheckers(sync.checkers());
-        if (!change.isNone()) {
-            if (!change.removed().isEmpty()) {
-                listener.unshared(change.removed());
+        Set<Kind> removed = shared.kinds();
+        shared.update(sync);
+        Set<Kind> added = shared.kinds();
+        added.removeAll(removed);
+        removed.removeIf(shared::contains);
+        boolean checksChanged = trust.assignment.setCheckers(sync.checkers());
+        if (!added.isEmpty() || !removed.isEmpty()) {
+            if (!removed.isEmpty()) {
+                listener.unshared(removed);
             }
-            if (change.removed().contains(Kind.HEALTH)) {
+            if (removed.contains(Kind.HEALTH)) {
                 trust.stopSharing(self);
             }
             drains.share(sync.drain());
             exchangeWithAll(clock);
         }
         sendChecks(checksChanged, clock);
-        Set<Kind> added = change.added();
         if (added.contains(Kind.HEALTH)) {
-            repeatFailuresAt = clock.now() + ANSWER_MS;
+            repeatFailuresAt = clock.now() + REPEAT_FAILURES_MS;
         }
         if (!added.isEmpty()) {
             Conditions conditions = own.get();
@@ -224,7 +223,7 @@ public final class FactExchange {
 
     /** Whether to report healthy targets to peers. Peers need these reports if the nodes divide the checks. */
     private boolean reportsHealthy() {
-        return trust.isShared() && peers.isReady();
+        return trust.assignment.isShared() && peers.isReady();
     }
 
     private void reportHealthy(ClockReading clock) {
@@ -271,8 +270,7 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // This node has re-enabled health sharing, and all peers now know that. Until they knew, they ignored this
-            // node's check results. So send the failed results again.
+            // The peers ignored this node's check results until they learned that it shares health again.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -282,7 +280,6 @@ public final class FactExchange {
         }
     }
 
-    /** Starts to synchronize target state with all peers. This is finished when {@link #unsynchronizedPeers} is empty. */
     public void exchangeWithAll(ClockReading clock) {
         peers.resetSynced();
         sender.askAll(clock);
@@ -320,7 +317,7 @@ public final class FactExchange {
             }
             case FactFrame.Wanted wanted -> sender.answer(from, wanted, clock);
             case FactFrame.Done done -> {
-                peers.answered(from, done.checks() == trust.fingerprint());
+                peers.answered(from, done.checks() == trust.assignment.fingerprint());
                 counters.agreed++;
             }
             case FactFrame.Results results -> conflicts.received(from, results.all(), clock.now());
@@ -331,7 +328,7 @@ public final class FactExchange {
     private void merge(List<AgedFact> all, ClockReading clock) {
         Map<FactKey, SharedFact> changed = new TreeMap<>();
         for (AgedFact aged : all) {
-            counters.heard++;
+            counters.received++;
             counters.ahead += HybridClock.isAhead(aged.fact().at(), clock.wall()) ? 1 : 0;
             local.advanceClock(aged.fact().at(), clock.wall());
             if (counters.count(store.put(aged.key(), aged.fact(), aged.ageMs(), clock.now()))
@@ -373,12 +370,10 @@ public final class FactExchange {
         return peers.isReady();
     }
 
-    /** Returns the peers whose state sync is unfinished. {@link #exchangeWithAll} restarts the sync with every peer. */
     public Set<NodeId> unsynchronizedPeers() {
         return peers.unsynced();
     }
 
-    /** The targets whose health checks have different results here and on a peer. */
     public List<Disagreement> disagreements() {
         return conflicts.disagreements();
     }
@@ -387,7 +382,6 @@ public final class FactExchange {
         return store.get(key);
     }
 
-    /** Returns all shared target state, including that of targets that only other nodes have configured. */
     public Map<FactKey, SharedFact> facts() {
         return store.facts(_ -> true);
     }

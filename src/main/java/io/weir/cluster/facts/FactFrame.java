@@ -23,11 +23,7 @@ import java.util.stream.Collectors;
  */
 sealed interface FactFrame {
 
-    record Facts(List<AgedFact> all) implements FactFrame {
-        public Facts {
-            all = List.copyOf(all);
-        }
-    }
+    record Facts(List<AgedFact> all) implements FactFrame {}
 
     /**
      * A target's health, circuit or drain state, as it is sent to a peer. The state expires some time after the last
@@ -39,9 +35,8 @@ sealed interface FactFrame {
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
-     * Starts a synchronization of facts, which are the shared health, circuit and drain states of targets.
+     * Starts a synchronization.
      *
-     * @param buckets a summary of the sender's facts. The facts are divided into buckets, and each bucket has one hash
      * @param kinds the kinds of facts that the sender shares
      * @param checks a hash of the sender's health check configuration. Nodes with equal hashes divide the checks among
      *     themselves. It is 0 if the sender runs all checks itself
@@ -72,18 +67,11 @@ sealed interface FactFrame {
      */
     record Done(long checks) implements FactFrame {}
 
-    /**
-     * Reports the sender's own health check results. A result is included only if it contradicts the target's
-     * cluster-wide health status.
-     */
+    /** Reports those of the sender's health check results that contradict the cluster-wide health status. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     /** Reports how many connections the sending node still has to each drained target. */
-    record Counts(List<Count> counts) implements FactFrame {
-        public Counts {
-            counts = List.copyOf(counts);
-        }
-    }
+    record Counts(List<Count> counts) implements FactFrame {}
 
     /** The number of connections to a drained target. {@code drain} identifies the drain by its start time. */
     record Count(ProxyTarget target, HybridTime drain, long connections) {}

@@ -14,10 +14,7 @@ public interface FactListener {
     /** Reports the shared state of configured targets, such as their health. The same report may arrive again. */
     void learned(Map<FactKey, SharedFact> facts);
 
-    /**
-     * Reports the peers that a drain waits for. A drain completes only when none of these peers has a connection to the
-     * target.
-     */
+    /** Reports the peers that must have no connection to a target before its drain completes. */
     void participants(Set<NodeId> peers);
 
     /** Reports each peer's open connections to a draining target. The timestamp {@code drain} identifies the drain. */
@@ -26,10 +23,7 @@ public interface FactListener {
     /** Asks this node to check these targets again, because the peers' reports on their health are no longer valid. */
     void recheck(Set<ProxyTarget> targets);
 
-    /**
-     * Reports that the cluster no longer shares these kinds of target state. The implementation should discard the
-     * state that it has received for these kinds.
-     */
+    /** Reports that these kinds of state are no longer shared, so that the received state should be discarded. */
     void unshared(Set<Kind> kinds);
 
     /** Reports which peers health-check each target in place of this node. Replaces the previous report. */

@@ -10,18 +10,15 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/**
- * Tracks two things for each live peer: whether this node has fetched the peer's target state, and whether the peer
- * knows this node's health check configuration.
- */
+/** Tracks the progress of the synchronization with each live peer. */
 final class FactPeers {
 
     /** A starting node that finds no peer reports itself as ready after this time. */
     private static final long ALONE_MS = 3_000;
 
     private static final class Peer {
-        private boolean synced;
-        private boolean informed;
+        private boolean synced; // this node has fetched the peer's target state
+        private boolean informed; // the peer knows this node's current health check configuration
         private long askedAt;
     }
 
@@ -57,10 +54,6 @@ final class FactPeers {
         return peers.containsKey(id);
     }
 
-    int count() {
-        return peers.size();
-    }
-
     List<NodeId> all() {
         return List.copyOf(peers.keySet());
     }
@@ -69,11 +62,6 @@ final class FactPeers {
         Optional.ofNullable(peers.get(id)).ifPresent(peer -> peer.askedAt = now);
     }
 
-    /**
-     * Records that a peer has answered a synchronization request. The peer has sent all state that this node lacked.
-     *
-     * @param isInformed whether the peer now knows this node's current health check configuration
-     */
     void answered(NodeId id, boolean isInformed) {
         Optional.ofNullable(peers.get(id)).ifPresent(peer -> {
             peer.synced = true;
@@ -81,12 +69,10 @@ final class FactPeers {
         });
     }
 
-    /** Marks all peers as not synchronized, so that their target state is fetched again. */
     void resetSynced() {
         peers.values().forEach(peer -> peer.synced = false);
     }
 
-    /** Records that this node's health check configuration must be sent to all peers again. */
     void resetInformed() {
         peers.values().forEach(peer -> peer.informed = false);
     }

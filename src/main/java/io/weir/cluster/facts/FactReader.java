@@ -15,6 +15,7 @@ import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -22,15 +23,9 @@ import java.util.Set;
 import java.util.function.Function;
 
 /** Parses the frames of {@link FactWriter} and rejects everything else, including trailing bytes. */
-final class FactReader {
+record FactReader(ByteBuffer in) {
 
     private static final SharedFact.Kind[] KINDS = SharedFact.Kind.values();
-
-    private final ByteBuffer in;
-
-    private FactReader(ByteBuffer in) {
-        this.in = in;
-    }
 
     /** Whether the frame has an unknown version. Such frames are counted separately from malformed ones. */
     static boolean isOfAnotherVersion(byte[] frame) {
@@ -65,20 +60,14 @@ final class FactReader {
 
     private Buckets buckets() {
         long[] fingerprints = new long[Buckets.COUNT];
-        for (int i = 0; i < fingerprints.length; i++) {
-            fingerprints[i] = in.getLong();
-        }
+        Arrays.setAll(fingerprints, _ -> in.getLong());
         return new Buckets(fingerprints);
     }
 
     private Set<SharedFact.Kind> kinds() {
         int bits = Frames.flags(in, (1 << SharedFact.Kind.FORCED.ordinal()) - 1);
-        Set<SharedFact.Kind> kinds = EnumSet.noneOf(SharedFact.Kind.class);
-        for (SharedFact.Kind kind : KINDS) {
-            if ((bits & 1 << kind.ordinal()) != 0) {
-                kinds.add(kind);
-            }
-        }
+        Set<SharedFact.Kind> kinds = EnumSet.allOf(SharedFact.Kind.class);
+        kinds.removeIf(kind -> (bits & 1 << kind.ordinal()) == 0);
         return kinds;
     }
 
@@ -101,9 +90,8 @@ final class FactReader {
         byte[] address = Frames.bytes(in);
         require(address.length == 4 || address.length == 16, "invalid address length");
         String zone = Frames.text(in, 15);
-        int port = in.getShort() & 0xffff;
         Optional<String> scope = zone.isEmpty() ? Optional.empty() : Optional.of(zone);
-        return new ProxyTarget(proxy, new Endpoint(IpAddress.ofBytes(address), scope, port));
+        return new ProxyTarget(proxy, new Endpoint(IpAddress.ofBytes(address), scope, in.getChar()));
     }
 
     private SharedFact fact(SharedFact.Kind kind) {
@@ -137,11 +125,9 @@ final class FactReader {
     }
 
     private Count count() {
-        ProxyTarget target = target();
-        HybridTime drain = time();
-        long connections = in.getLong();
-        require(connections >= 0, "invalid number of connections");
-        return new Count(target, drain, connections);
+        Count count = new Count(target(), time(), in.getLong());
+        require(count.connections() >= 0, "invalid number of connections");
+        return count;
     }
 
     private HybridTime time() {

@@ -17,7 +17,7 @@ record FactSender(
         FactPeers peers,
         FactStore store,
         SharedKinds shared,
-        HealthTrust trust,
+        CheckAssignment assignment,
         FactCounters counters) {
 
     /** Maximum size of a gossip frame, kept small because gossip is repeated to many nodes. */
@@ -32,10 +32,10 @@ record FactSender(
     void spread(Set<FactKey> keys, ClockReading clock) {
         List<AgedFact> facts =
                 keys.stream().map(key -> store.aged(key, clock.now())).toList();
-        counters.said += facts.size();
+        counters.sent += facts.size();
         for (byte[] frame : FactWriter.facts(facts, GOSSIP_BYTES)) {
             network.gossip(frame);
-            if (peers.count() <= DIRECT_SEND_LIMIT) {
+            if (peers.all().size() <= DIRECT_SEND_LIMIT) {
                 toAll(frame);
             }
         }
@@ -54,8 +54,9 @@ record FactSender(
     }
 
     void askAny(ClockReading clock) {
-        if (peers.count() > 0) {
-            ask(peers.all().get(random.nextInt(peers.count())), clock);
+        List<NodeId> all = peers.all();
+        if (!all.isEmpty()) {
+            ask(all.get(random.nextInt(all.size())), clock);
         }
     }
 
@@ -63,10 +64,9 @@ record FactSender(
     void ask(NodeId peer, ClockReading clock) {
         peers.asked(peer, clock.now());
         counters.exchanges++;
-        network.send(
-                peer,
-                FactWriter.digest(new FactFrame.Digest(
-                        store.digest(), shared.kinds(), trust.fingerprint(), store.unconfirmed(clock.now()))));
+        List<FactKey> unconfirmed = store.unconfirmed(clock.now());
+        var digest = new FactFrame.Digest(store.digest(), shared.kinds(), assignment.fingerprint(), unconfirmed);
+        network.send(peer, FactWriter.digest(digest));
     }
 
     void answer(NodeId peer, FactFrame.Digest digest, ClockReading clock) {

@@ -4,7 +4,6 @@ import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.SharedFact;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -20,15 +19,9 @@ import java.util.function.Predicate;
  * newer or older configuration may have these targets.
  *
  * <p>A fact starts to age when no node is known to have the target configured. The limits are multiples of the interval
- * between two synchronizations with a peer ({@code :push-pull-interval-ms}):
- *
- * <ul>
- *   <li>After 6 intervals ({@link #staleMs}), nodes stop sending the fact.
- *   <li>After 12 intervals, they delete it. By then, no peer is still sending it.
- * </ul>
- *
- * <p>For example, a drained target is removed from the configuration and added again within 12 intervals. The target
- * is then still drained.
+ * between two synchronizations with a peer ({@code :push-pull-interval-ms}). Nodes stop sending the fact after 6
+ * intervals, and delete it after 12, when no peer sends it any more. So a drained target that is removed and added
+ * again within 12 intervals is still drained.
  */
 final class FactStore {
 
@@ -47,13 +40,15 @@ final class FactStore {
     }
 
     private static final class Entry {
+        private final FactKey key;
         private final int bucket;
         private SharedFact fact;
         private long fingerprint;
-        private long lastConfigured;
+        private long lastConfigured = Long.MIN_VALUE;
         private boolean shared;
 
         Entry(FactKey key, SharedFact fact) {
+            this.key = key;
             this.bucket = Buckets.of(FactWriter.fingerprint(key));
             this.fact = fact;
         }
@@ -89,8 +84,7 @@ final class FactStore {
     /** Merges a fact into the store. {@code ageMs} is the fact's age, as defined in the class comment. */
     Outcome put(FactKey key, SharedFact fact, long ageMs, long now) {
         Entry entry = entries.get(key);
-        boolean here = isConfigured(key.target());
-        if (entry == null && !here) {
+        if (entry == null && !isConfigured(key.target())) {
             if (ageMs >= staleMs()) {
                 return Outcome.TOO_OLD;
             }
@@ -101,18 +95,17 @@ final class FactStore {
         }
         SharedFact merged = entry == null ? fact : SharedFact.merge(entry.fact, fact);
         boolean isNew = entry == null || !merged.equals(entry.fact);
-        Entry kept = entry == null ? new Entry(key, merged) : entry;
         if (entry == null) {
-            kept.lastConfigured = now - ageMs;
-            entries.put(key, kept);
+            entry = new Entry(key, merged);
+            entries.put(key, entry);
         }
-        kept.lastConfigured = Math.max(kept.lastConfigured, now - ageMs);
+        entry.lastConfigured = Math.max(entry.lastConfigured, now - ageMs);
         if (isNew) {
-            setShared(kept, false);
-            kept.fact = merged;
-            kept.fingerprint = FactWriter.fingerprint(key, merged);
+            setShared(entry, false);
+            entry.fact = merged;
+            entry.fingerprint = FactWriter.fingerprint(key, merged);
         }
-        setShared(kept, age(key, kept, now) < staleMs());
+        setShared(entry, age(entry, now) < staleMs());
         return isNew ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
@@ -121,26 +114,26 @@ final class FactStore {
         Set<ProxyTarget> before = configured;
         configured = Set.copyOf(targets);
         unconfigured = 0;
-        Map<FactKey, SharedFact> joined = new TreeMap<>();
+        Map<FactKey, SharedFact> added = new TreeMap<>();
         entries.forEach((key, entry) -> {
-            boolean was = before.contains(key.target());
-            boolean is = configured.contains(key.target());
-            unconfigured += is ? 0 : 1;
-            if (is && !was) {
-                joined.put(key, entry.fact);
+            boolean wasConfigured = before.contains(key.target());
+            boolean isConfigured = configured.contains(key.target());
+            unconfigured += isConfigured ? 0 : 1;
+            if (isConfigured && !wasConfigured) {
+                added.put(key, entry.fact);
                 setShared(entry, true);
-            } else if (was && !is) {
+            } else if (wasConfigured && !isConfigured) {
                 entry.lastConfigured = now;
             }
         });
-        return joined;
+        return added;
     }
 
     void sweep(long now) {
-        for (Iterator<Map.Entry<FactKey, Entry>> all = entries.entrySet().iterator(); all.hasNext(); ) {
-            Map.Entry<FactKey, Entry> next = all.next();
-            long age = age(next.getKey(), next.getValue(), now);
-            setShared(next.getValue(), age < staleMs());
+        for (Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
+            Entry entry = all.next();
+            long age = age(entry, now);
+            setShared(entry, age < staleMs());
             if (age >= 2 * staleMs()) {
                 all.remove();
                 unconfigured--;
@@ -148,22 +141,19 @@ final class FactStore {
         }
     }
 
-    /**
-     * Lists the entries whose targets seem to have been removed from every node's configuration. Such an entry will be
-     * deleted unless a peer confirms that it still has the target.
-     */
+    /** Lists the entries that will be deleted unless a peer confirms that it still has their targets configured. */
     List<FactKey> unconfirmed(long now) {
-        return entries.entrySet().stream()
-                .filter(entry -> age(entry.getKey(), entry.getValue(), now) >= CONFIRM_AFTER * interval)
-                .map(Map.Entry::getKey)
+        return entries.values().stream()
+                .filter(entry -> age(entry, now) >= CONFIRM_AFTER * interval)
+                .map(entry -> entry.key)
                 .limit(CONFIRM_LIMIT)
                 .toList();
     }
 
     Optional<AgedFact> confirmed(FactKey key, long now) {
         return Optional.ofNullable(entries.get(key))
-                .filter(entry -> age(key, entry, now) < CONFIRM_AFTER * interval)
-                .map(entry -> aged(key, entry, now));
+                .filter(entry -> age(entry, now) < CONFIRM_AFTER * interval)
+                .map(entry -> aged(entry, now));
     }
 
     Buckets digest() {
@@ -172,13 +162,10 @@ final class FactStore {
 
     /** Returns the unexpired facts in the hash buckets that {@code mask} selects. Bit n selects bucket n. */
     List<AgedFact> in(long mask, long now) {
-        List<AgedFact> found = new ArrayList<>();
-        entries.forEach((key, entry) -> {
-            if (entry.shared && (mask >>> entry.bucket & 1) != 0) {
-                found.add(aged(key, entry, now));
-            }
-        });
-        return found;
+        return entries.values().stream()
+                .filter(entry -> entry.shared && (mask >>> entry.bucket & 1) != 0)
+                .map(entry -> aged(entry, now))
+                .toList();
     }
 
     Map<FactKey, SharedFact> configuredFacts(Predicate<FactKey> wanted) {
@@ -196,20 +183,20 @@ final class FactStore {
     }
 
     AgedFact aged(FactKey key, long now) {
-        return aged(key, Objects.requireNonNull(entries.get(key)), now);
+        return aged(Objects.requireNonNull(entries.get(key)), now);
     }
 
-    private AgedFact aged(FactKey key, Entry entry, long now) {
-        return new AgedFact(key, entry.fact, age(key, entry, now));
+    private AgedFact aged(Entry entry, long now) {
+        return new AgedFact(entry.key, entry.fact, age(entry, now));
     }
 
-    private long age(FactKey key, Entry entry, long now) {
-        return isConfigured(key.target()) ? 0 : Math.max(0, now - entry.lastConfigured);
+    private long age(Entry entry, long now) {
+        return isConfigured(entry.key.target()) ? 0 : Math.max(0, now - entry.lastConfigured);
     }
 
-    private void setShared(Entry entry, boolean is) {
-        if (entry.shared != is) {
-            entry.shared = is;
+    private void setShared(Entry entry, boolean shared) {
+        if (entry.shared != shared) {
+            entry.shared = shared;
             buckets.toggle(entry.bucket, entry.fingerprint);
         }
     }

@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * Writes the frames that {@link FactReader} reads. Numbers are big-endian, and sizes below are in bytes.
@@ -26,15 +27,12 @@ import java.util.function.Predicate;
  * <li>Target: the proxy's name, address length (1), address (4 or 16), zone (a text, may be empty) and port (2).
  * </ul>
  */
-final class FactWriter {
+record FactWriter(ByteBuffer out) {
 
     /** The version of all frames that do not need {@link #EXTENDED_VERSION}. */
     static final int BASE_VERSION = 2;
 
-    /**
-     * The version of frames that contain health overrides or health check results. Older nodes drop these frames. All
-     * other frames keep version 2, so that older nodes can still read them.
-     */
+    /** The version of frames with health overrides or health check results. Older nodes drop these frames. */
     static final int EXTENDED_VERSION = 3;
 
     /** Maximum frame size in bytes, safely below 64 KB. */
@@ -50,18 +48,14 @@ final class FactWriter {
     /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
     static final int MAX_TEXT_BYTES = 240;
 
-    /**
-     * The maximum size in bytes of one entry in a frame, such as one target's state. It has room for 64-byte names, an
-     * address, two timestamps and an error text.
-     */
-    private static final int MAX_MEMBER_BYTES = 800;
+    /** The maximum size of a list entry, with room for 64-byte names, an address, two timestamps and an error text. */
+    private static final int MAX_ENTRY_BYTES = 800;
 
     private static final int HEAD = 4;
-
-    private final ByteBuffer out;
+    private static final Pattern CONTROL_OR_LONE_SURROGATE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
 
     private FactWriter(int capacity) {
-        this.out = ByteBuffer.allocate(capacity);
+        this(ByteBuffer.allocate(capacity));
     }
 
     /** Writes as many frames as needed, each of at most about {@code maxBytes} bytes. */
@@ -90,12 +84,8 @@ final class FactWriter {
     }
 
     static byte[] digest(FactFrame.Digest digest) {
-        FactWriter writer = head(
-                DIGEST,
-                HEAD
-                        + 1
-                        + Long.BYTES * (Buckets.COUNT + 1)
-                        + MAX_MEMBER_BYTES * digest.unconfirmed().size());
+        int keyBytes = MAX_ENTRY_BYTES * digest.unconfirmed().size();
+        FactWriter writer = head(DIGEST, HEAD + 1 + Long.BYTES * (Buckets.COUNT + 1) + keyBytes);
         for (int i = 0; i < Buckets.COUNT; i++) {
             writer.out.putLong(digest.buckets().fingerprint(i));
         }
@@ -121,27 +111,27 @@ final class FactWriter {
 
     /** Hashes a fact and its key in their wire format, so that all nodes compute the same hash. */
     static long fingerprint(FactKey key, SharedFact fact) {
-        FactWriter writer = new FactWriter(MAX_MEMBER_BYTES);
+        FactWriter writer = new FactWriter(MAX_ENTRY_BYTES);
         writer.key(key);
         writer.fact(fact);
         return Buckets.fingerprint(writer.out.array(), writer.out.position());
     }
 
     static long fingerprint(FactKey key) {
-        FactWriter writer = new FactWriter(MAX_MEMBER_BYTES);
+        FactWriter writer = new FactWriter(MAX_ENTRY_BYTES);
         writer.key(key);
         return Buckets.fingerprint(writer.out.array(), writer.out.position());
     }
 
-    private static <M> List<byte[]> list(int type, List<M> members, int maxBytes, BiConsumer<FactWriter, M> write) {
+    private static <M> List<byte[]> list(int type, List<M> entries, int maxBytes, BiConsumer<FactWriter, M> write) {
         List<byte[]> frames = new ArrayList<>();
-        for (int next = 0; next < members.size(); ) {
-            int capacity = Math.min(maxBytes, HEAD + MAX_MEMBER_BYTES * (members.size() - next));
-            FactWriter writer = head(type, capacity + MAX_MEMBER_BYTES);
+        for (int next = 0; next < entries.size(); ) {
+            int capacity = Math.min(maxBytes, HEAD + MAX_ENTRY_BYTES * (entries.size() - next));
+            FactWriter writer = head(type, capacity + MAX_ENTRY_BYTES);
             writer.out.putShort((short) 0);
             int first = next;
-            while (next < members.size() && writer.out.position() < maxBytes - MAX_MEMBER_BYTES) {
-                write.accept(writer, members.get(next++));
+            while (next < entries.size() && writer.out.position() < maxBytes - MAX_ENTRY_BYTES) {
+                write.accept(writer, entries.get(next++));
             }
             writer.out.putShort(HEAD - 2, (short) (next - first));
             frames.add(writer.bytes());
@@ -240,12 +230,7 @@ final class FactWriter {
      * text too, so that all nodes have the same value.
      */
     static String shortened(String text) {
-        String line = text.codePoints()
-                .map(sign -> Character.isISOControl(sign) || Character.isSurrogate((char) sign) && sign < 0x10000
-                        ? ' '
-                        : sign)
-                .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
-                .toString();
+        String line = CONTROL_OR_LONE_SURROGATE.matcher(text).replaceAll(" ");
         while (line.getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {
             line = line.substring(0, line.offsetByCodePoints(line.length(), -1));
         }

@@ -4,12 +4,13 @@ import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
 import io.weir.policy.SharedFact;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds targets whose health checks give different results on different nodes. The cluster shares one health value per
@@ -43,27 +44,21 @@ final class HealthConflicts {
         this.trust = trust;
     }
 
-    /**
-     * Returns a message that lists this node's conflicting check results, at most once a second. The message is meant
-     * for the peers.
-     */
+    /** Returns a frame for the peers with this node's conflicting check results, at most once a second. */
     Optional<byte[]> tick(long now) {
         if (now < nextAt) {
             return Optional.empty();
         }
         nextAt = now + INTERVAL_MS;
         reports.values().removeIf(last -> now - last.at() > LIFETIME_MS);
-        List<Decision.Checked> differing = local.results()
-                .filter(result -> conflictingFact(result).isPresent())
-                .toList();
+        List<Decision.Checked> differing = conflictingResults().toList();
         Map<ProxyTarget, Long> before = since;
-        since = differing.stream()
-                .collect(Collectors.toMap(
-                        Decision.Checked::target, result -> before.getOrDefault(result.target(), now)));
+        since = new HashMap<>();
+        differing.forEach(result -> since.put(result.target(), before.getOrDefault(result.target(), now)));
         own = differing.stream()
                 .filter(result -> result.healthy()
-                        || now - before.getOrDefault(result.target(), now) > trust.recoveryMs(result.target()))
-                .sorted(Comparator.comparing(Decision.Checked::target))
+                        || now - since.getOrDefault(result.target(), now)
+                                > trust.assignment.recoveryMs(result.target()))
                 .limit(LIMIT)
                 .toList();
         return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.results(own));
@@ -71,10 +66,11 @@ final class HealthConflicts {
 
     /** Returns this node's failed health checks of targets that the cluster considers healthy. */
     List<Decision> overruledFailures() {
-        return local.results()
-                .filter(result -> !result.healthy() && conflictingFact(result).isPresent())
-                .sorted(Comparator.comparing(Decision.Checked::target))
-                .collect(Collectors.toList());
+        return conflictingResults().filter(result -> !result.healthy()).collect(Collectors.toList());
+    }
+
+    private Stream<Decision.Checked> conflictingResults() {
+        return local.results(result -> conflictingFact(result).isPresent());
     }
 
     /** Returns the cluster's health value if it contradicts this check result and was not set by an operator. */
@@ -95,14 +91,11 @@ final class HealthConflicts {
                         .filter(here -> here.healthy() != there.healthy())
                         .ifPresent(here -> all.put(here.target(), new Disagreement(here, peer, there)))));
         for (Decision.Checked here : own) {
-            conflictingFact(here)
-                    .filter(fact -> trust.isTrusted(fact, here.target()))
-                    .ifPresent(fact -> all.put(
-                            here.target(),
-                            new Disagreement(
-                                    here,
-                                    fact.node(),
-                                    new Decision.Checked(here.target(), fact.healthy(), fact.error()))));
+            SharedFact.Health fact = conflictingFact(here).orElse(null);
+            if (fact != null && trust.isTrusted(fact, here.target())) {
+                Decision.Checked there = new Decision.Checked(here.target(), fact.healthy(), fact.error());
+                all.put(here.target(), new Disagreement(here, fact.node(), there));
+            }
         }
         return List.copyOf(all.values());
     }

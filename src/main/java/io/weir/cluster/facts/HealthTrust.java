@@ -1,6 +1,5 @@
 package io.weir.cluster.facts;
 
-import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
@@ -8,14 +7,13 @@ import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which targets this node checks, and which health reports it trusts.
+ * Decides which health reports this node trusts.
  *
  * <p>A peer that reports a target as unhealthy must later report its recovery. The peer cannot do so if it has died or
  * no longer checks the target. Its report is then untrusted, and any node that finds the target healthy may replace it.
@@ -27,8 +25,8 @@ import java.util.stream.Collectors;
  */
 final class HealthTrust {
 
-    private final CheckAssignment assignment;
-    private boolean isHealthShared;
+    final CheckAssignment assignment;
+    private final SharedKinds shared;
     private final FactPeers peers;
     private final FactStore store;
     private final LocalDecisions local;
@@ -38,51 +36,24 @@ final class HealthTrust {
     private final Set<NodeId> notSharing = new TreeSet<>();
 
     HealthTrust(
-            CheckAssignment assignment,
-            boolean isHealthShared,
+            NodeId self,
+            SharedKinds shared,
             FactPeers peers,
             FactStore store,
             LocalDecisions local,
             FactListener listener) {
-        this.assignment = assignment;
-        this.isHealthShared = isHealthShared;
+        this.assignment = new CheckAssignment(self, shared.sync().checkers(), this::reassigned);
+        this.shared = shared;
         this.peers = peers;
         this.store = store;
         this.local = local;
         this.listener = listener;
     }
 
-    /** Sets the health checks of all targets. Returns whether {@link #fingerprint} changed. */
-    boolean setChecks(Map<ProxyTarget, HealthCheck> checks) {
-        boolean changed = assignment.setChecks(checks);
-        reassign();
-        return changed;
-    }
-
-    /** Sets how many nodes check each target. Returns whether {@link #fingerprint} changed. */
-    boolean setCheckers(OptionalInt checkers) {
-        boolean changed = assignment.setCheckers(checkers);
-        reassign();
-        return changed;
-    }
-
-    long fingerprint() {
-        return assignment.fingerprint();
-    }
-
-    boolean isShared() {
-        return assignment.isShared();
-    }
-
-    void share(boolean health) {
-        isHealthShared = health;
-    }
-
     /** Forgets the health check configuration of a peer that died or restarted. */
     void forget(NodeId peer) {
         notSharing.remove(peer);
         assignment.forget(peer);
-        reassign();
     }
 
     void gone(NodeId peer) {
@@ -90,10 +61,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /**
-     * Stops sharing health with peers. Removes the health overrides that came from peers. Also requests a new local
-     * check of every target whose health was shared.
-     */
+    /** Removes the peers' health overrides, and requests a new local check of each target whose health was shared. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -106,9 +74,7 @@ final class HealthTrust {
     }
 
     void peerReported(NodeId peer, long fingerprint, boolean sharesHealth) {
-        if (assignment.peerReported(peer, fingerprint)) {
-            reassign();
-        }
+        assignment.peerReported(peer, fingerprint);
         if (sharesHealth) {
             notSharing.remove(peer);
         } else if (notSharing.add(peer)) {
@@ -116,38 +82,14 @@ final class HealthTrust {
         }
     }
 
-    private void reassign() {
-        if (assignment.reassign()) {
-            listener.checkedElsewhere(assignment.elsewhere());
-            recheckAllUntrusted();
-        }
+    private void reassigned() {
+        listener.checkedElsewhere(assignment.elsewhere());
+        recheckAllUntrusted();
     }
 
-    /**
-     * Whether this node may send a change of a target's state to its peers. It must not send its check result if other
-     * nodes are responsible for checking that target.
-     */
+    /** Whether to send a decision to the peers. A check result is not sent if other nodes check that target. */
     boolean mayShare(Decision decision) {
         return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
-    }
-
-    /**
-     * Nodes run their health checks at different moments, so a peer may see a target recover before this node does.
-     * Returns the longest possible delay, in milliseconds.
-     */
-    long recoveryMs(ProxyTarget target) {
-        return assignment
-                .check(target)
-                .map(check -> check.interval()
-                        // A slow check delays the next one. The longest time between two checks is therefore the
-                        // timeout, rounded up to a whole number of intervals.
-                        .multipliedBy(Math.ceilDiv(
-                                check.timeout().toMillis(),
-                                Math.max(1, check.interval().toMillis())))
-                        .multipliedBy(check.healthyThreshold())
-                        .plus(check.timeout())
-                        .toMillis())
-                .orElse(0L);
     }
 
     /** Whether a health report comes from an operator, or from a live node that still keeps the report up to date. */
@@ -173,7 +115,7 @@ final class HealthTrust {
     }
 
     private void recheckUntrusted(Map<FactKey, SharedFact> facts) {
-        if (!isHealthShared) {
+        if (!shared.contains(Kind.HEALTH)) {
             return;
         }
         Set<ProxyTarget> targets = local.forgetHealthy(failures(facts, (health, target) -> !isTrusted(health, target)));

@@ -20,7 +20,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts this node's decisions about targets (check results, circuit changes, drains) to timestamped facts that can
@@ -46,16 +48,13 @@ final class LocalDecisions {
 
     /** Returns a "no longer checked" notice for each target that this node has checked and that is now removed. */
     List<Decision> withdrawn(Predicate<ProxyTarget> gone) {
-        return ownChecks.keySet().stream()
-                .filter(gone)
-                .sorted()
-                .<Decision>map(Decision.Unchecked::new)
+        return results(result -> gone.test(result.target()))
+                .<Decision>map(result -> new Decision.Unchecked(result.target()))
                 .toList();
     }
 
     /**
-     * Converts a local change, such as a check result or a drain, to the target state to send to peers. Returns empty
-     * if there is nothing to send.
+     * Converts a decision to a fact for the peers. Returns empty if there is nothing to send.
      *
      * @param current the target's current state in the cluster
      * @param reportsHealthy whether to send a successful check of a target that has no health report in the cluster yet
@@ -66,57 +65,42 @@ final class LocalDecisions {
             BiPredicate<Health, ProxyTarget> isTrusted,
             boolean reportsHealthy,
             long wall) {
-        return switch (decision) {
-            case Decision.Checked checked -> {
-                Optional<Decision.Checked> before = Optional.ofNullable(ownChecks.put(checked.target(), checked));
-                if (checked.healthy() && current.isEmpty()) {
-                    yield reportsHealthy ? Optional.of(healthy(wall)) : Optional.empty();
-                }
-                yield isWorthSharing(checked, before, current.map(Health.class::cast), isTrusted)
-                        ? Optional.of(stamp(decision, current, wall))
-                        : Optional.empty();
-            }
+        if (decision instanceof Decision.Checked checked && checked.healthy() && current.isEmpty()) {
+            ownChecks.put(checked.target(), checked);
+            return reportsHealthy ? Optional.of(healthy(wall)) : Optional.empty();
+        }
+        SharedFact known = current.orElse(null);
+        Health failure = known instanceof Health health && !health.healthy() ? health : null;
+        boolean changesState = switch (decision) {
+            case Decision.Checked checked -> recordCheck(checked, failure, isTrusted);
             case Decision.Unchecked unchecked -> {
                 ownChecks.remove(unchecked.target());
-                yield current.map(Health.class::cast)
-                        .filter(known -> !known.healthy() && !isTrusted.test(known, unchecked.target()))
-                        .map(_ -> stamp(decision, current, wall));
+                yield failure != null && !isTrusted.test(failure, unchecked.target());
             }
-            case Decision.Closed _ ->
-                current.map(Circuit.class::cast).filter(Circuit::open).map(_ -> stamp(decision, current, wall));
-            case Decision.Undrained _ ->
-                current.map(Drain.class::cast).filter(Drain::isDrained).map(_ -> stamp(decision, current, wall));
-            case Decision.Opened _, Decision.Drained _ -> Optional.of(stamp(decision, current, wall));
+            case Decision.Closed _ -> known instanceof Circuit circuit && circuit.open();
+            case Decision.Undrained _ -> known instanceof Drain drain && drain.isDrained();
+            case Decision.Opened _, Decision.Drained _ -> true;
         };
+        return changesState ? Optional.of(stamp(decision, current, wall)) : Optional.empty();
     }
 
     /**
-     * Whether to send a check result to peers. A failure is sent unless this node has already reported the same error.
-     * A success is sent only if the cluster has an "unhealthy" report for the target, and only in these cases:
+     * Stores a check result, and returns whether to send it. A failure is sent unless this node has already reported
+     * the same error. A success is sent only to replace an untrusted failure, or if this node has seen the target
+     * recover. So a newly started node cannot overrule a live peer with its first check.
      *
-     * <ul>
-     * <li>The report is not trusted. A trusted report comes from an operator, or from a live node that still checks the
-     * target.
-     * <li>This node's previous check failed, so this node has seen the target recover.
-     * </ul>
-     *
-     * <p>As a result, a newly started node cannot overrule a live peer with its first check.
+     * @param failure the cluster's current report on the target, if that report says "unhealthy"
      */
-    private boolean isWorthSharing(
-            Decision.Checked checked,
-            Optional<Decision.Checked> before,
-            Optional<Health> current,
-            BiPredicate<Health, ProxyTarget> isTrusted) {
-        if (!checked.healthy()) {
-            return current.filter(known -> !known.healthy()
-                            && known.node().equals(self)
-                            && known.error().equals(FactWriter.shortened(checked.error())))
-                    .isEmpty();
+    private boolean recordCheck(
+            Decision.Checked checked, @Nullable Health failure, BiPredicate<Health, ProxyTarget> isTrusted) {
+        Decision.Checked before = ownChecks.put(checked.target(), checked);
+        if (failure == null) {
+            return !checked.healthy();
         }
-        return current.filter(known -> !known.healthy())
-                .filter(known -> !isTrusted.test(known, checked.target())
-                        || before.isPresent() && !before.get().healthy())
-                .isPresent();
+        if (checked.healthy()) {
+            return !isTrusted.test(failure, checked.target()) || before != null && !before.healthy();
+        }
+        return !failure.node().equals(self) || !failure.error().equals(FactWriter.shortened(checked.error()));
     }
 
     /**
@@ -131,12 +115,9 @@ final class LocalDecisions {
 
     /** Returns this node's check results for the targets that have no health report in the cluster yet. */
     List<Decision> unreported(FactStore store) {
-        return ownChecks.values().stream()
-                .filter(found -> store.get(new FactKey(found.target(), SharedFact.Kind.HEALTH))
+        return results(result -> store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
                         .isEmpty())
-                .sorted(Comparator.comparing(Decision.Checked::target))
-                .<Decision>map(found -> found)
-                .toList();
+                .collect(Collectors.toList());
     }
 
     void clear() {
@@ -147,8 +128,9 @@ final class LocalDecisions {
         return Optional.ofNullable(ownChecks.get(target));
     }
 
-    Stream<Decision.Checked> results() {
-        return ownChecks.values().stream();
+    /** Returns this node's matching check results, sorted by target. */
+    Stream<Decision.Checked> results(Predicate<Decision.Checked> filter) {
+        return ownChecks.values().stream().filter(filter).sorted(Comparator.comparing(Decision.Checked::target));
     }
 
     /** Converts an operator's health override to a fact for the peers, timestamped later than {@code current}. */
@@ -157,13 +139,8 @@ final class LocalDecisions {
         return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
-    /**
-     * Converts a local change, such as a check result or a drain, to the target state to send to peers.
-     *
-     * @param current the target's state in the cluster. The new state gets a later timestamp, so that it replaces
-     *     {@code current}
-     */
-    SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
+    /** Converts a decision to a fact whose timestamp is later than that of the cluster's {@code current} fact. */
+    private SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         HybridTime at = clock.after(current.map(SharedFact::at));
         return switch (decision) {
@@ -201,23 +178,20 @@ final class LocalDecisions {
      * cannot overrule the peer. Returns the targets whose result was discarded.
      */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
-        Set<ProxyTarget> doubted = new HashSet<>(unhealthy);
-        doubted.removeIf(target ->
+        Set<ProxyTarget> discarded = new HashSet<>(unhealthy);
+        discarded.removeIf(target ->
                 !ownChecks.containsKey(target) || !ownChecks.get(target).healthy());
-        ownChecks.keySet().removeAll(doubted);
-        return doubted;
+        ownChecks.keySet().removeAll(discarded);
+        return discarded;
     }
 
-    /**
-     * Returns this node's failed checks that contradict a provisional "healthy" report in {@code facts}. These failures
-     * must be sent to the peers again. A report is provisional if its {@code upheld} flag is false.
-     */
+    /** Returns the failed checks to send again, because they contradict a provisional {@link #healthy} report. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {
-            Decision.Checked found = ownChecks.get(key.target());
-            if (fact instanceof Health health && !health.upheld() && found != null && !found.healthy()) {
-                contradictions.add(found);
+            Decision.Checked result = ownChecks.get(key.target());
+            if (fact instanceof Health health && !health.upheld() && result != null && !result.healthy()) {
+                contradictions.add(result);
             }
         });
         return contradictions;

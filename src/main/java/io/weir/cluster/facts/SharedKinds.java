@@ -14,52 +14,32 @@ import java.util.Set;
  */
 final class SharedKinds {
 
-    private Set<Kind> kinds;
-
-    record Change(Set<Kind> added, Set<Kind> removed) {
-
-        boolean isNone() {
-            return added.isEmpty() && removed.isEmpty();
-        }
-    }
+    private Sync sync;
 
     SharedKinds(Sync sync) {
-        this.kinds = kinds(sync);
+        this.sync = sync;
     }
 
-    private static Set<Kind> kinds(Sync sync) {
-        Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-        if (sync.health()) {
-            kinds.add(Kind.HEALTH);
-            kinds.add(Kind.FORCED);
-        }
-        if (sync.circuitBreaker()) {
-            kinds.add(Kind.CIRCUIT);
-        }
-        if (sync.drain()) {
-            kinds.add(Kind.DRAIN);
-        }
-        return kinds;
+    Sync sync() {
+        return sync;
     }
 
-    Change update(Sync sync) {
-        Set<Kind> before = kinds;
-        kinds = kinds(sync);
-        return new Change(without(kinds, before), without(before, kinds));
-    }
-
-    private static Set<Kind> without(Set<Kind> kinds, Set<Kind> others) {
-        Set<Kind> rest = EnumSet.noneOf(Kind.class);
-        rest.addAll(kinds);
-        rest.removeAll(others);
-        return rest;
+    void update(Sync next) {
+        sync = next;
     }
 
     boolean contains(Kind kind) {
-        return kinds.contains(kind);
+        return switch (kind) {
+            case HEALTH, FORCED -> sync.health();
+            case CIRCUIT -> sync.circuitBreaker();
+            case DRAIN -> sync.drain();
+        };
     }
 
+    /** Returns a new mutable set. */
     Set<Kind> kinds() {
-        return Set.copyOf(kinds);
+        Set<Kind> kinds = EnumSet.allOf(Kind.class);
+        kinds.removeIf(kind -> !contains(kind));
+        return kinds;
     }
 }
