@@ -6,6 +6,7 @@ import io.weir.cluster.revision.ConfigFrame.Verdict;
 import io.weir.cluster.revision.Revision.Header;
 import io.weir.engine.RefusedException;
 import io.weir.model.NodeId;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -128,15 +129,14 @@ public final class Agreement {
 
     private Verdict examine(ConfigFrame.Check check) {
         Revision revision = check.revision();
-        Optional<Header> head = replica.history().head();
-        if (!head.map(Header::id).orElse("").equals(revision.header().parent())) {
-            return new Verdict(
-                    revision.id(), overtakenBy(head.map(Header::number).orElse(0)), Map.of());
+        String head = replica.history().head().map(Header::id).orElse("");
+        if (!head.equals(revision.header().parent())) {
+            return new Verdict(revision.id(), overtakenBy(Revision.numberOf(head)), Map.of());
         }
-        boolean isTaken = promise.isPresent()
-                || proposal.filter(own -> !own.check.isDryRun() && !own.isStored)
-                        .isPresent();
-        return isTaken && !check.isDryRun() ? busy(revision) : replica.examine(revision, check.isDryRun());
+        boolean isProposing = proposal.isPresent() && !proposal.get().check.isDryRun() && !proposal.get().isStored;
+        return (promise.isPresent() || isProposing) && !check.isDryRun()
+                ? busy(revision)
+                : replica.examine(revision, check.isDryRun());
     }
 
     private static String overtakenBy(int number) {
@@ -158,19 +158,14 @@ public final class Agreement {
                         .ifPresent(own -> own.verdicts.put(from, verdict));
             case ConfigFrame.Want(List<String> ids) -> {
                 for (String id : ids) {
-                    if (replica.read(id)
-                            .filter(revision -> !peers.send(from, new ConfigFrame.Copy(revision)))
-                            .isPresent()) {
+                    Optional<Revision> revision = replica.read(id);
+                    if (revision.isPresent() && !peers.send(from, new ConfigFrame.Copy(revision.get()))) {
                         break; // the send queue is full; the peer will ask again
                     }
                 }
             }
             case ConfigFrame.Copy(Revision revision) -> take(revision, now);
-            case ConfigFrame.Serves _,
-                    ConfigFrame.Discovers _,
-                    ConfigFrame.Show _,
-                    ConfigFrame.Served _,
-                    ConfigFrame.Forget _ -> {}
+            default -> {} // the other frames do not concern revisions
         }
         step(now);
     }
@@ -235,7 +230,7 @@ public final class Agreement {
     }
 
     private void take(Revision revision, long now) {
-        replica.add(revision, now).ifPresent(why -> replica.noteUnstored(revision.id(), why));
+        replica.addCommitted(revision, now);
         fetching.remove(revision.id());
         fetchingUntil = now + FETCH_TIMEOUT_MS;
         promise = promise.filter(given -> !given.revision().equals(revision));
@@ -261,62 +256,65 @@ public final class Agreement {
     }
 
     private void decide(Proposal own, long now) {
-        Revision revision = own.check.revision();
         List<String> silent = names(living.stream().filter(peer -> !own.verdicts.containsKey(peer)));
-        Optional<String> refusal = own.verdicts.entrySet().stream()
-                .filter(verdict -> !verdict.getValue().refusal().isEmpty())
-                .map(verdict -> peers.nameOf(verdict.getKey()) + " refuses it: "
-                        + verdict.getValue().refusal())
-                .findFirst()
-                .or(() -> replica.history()
-                        .head()
-                        .filter(head -> !head.id().equals(revision.header().parent()))
-                        .map(head -> overtakenBy(head.number())))
-                .or(() -> Optional.of(
-                                String.join(", ", silent) + " is alive but does not answer: see its log, or stop it")
-                        .filter(_ -> !silent.isEmpty() && now >= own.deadline));
-        if (refusal.isEmpty() && silent.isEmpty() && !own.check.isDryRun()) {
-            refusal = replica.add(revision, now); // storing the revision commits it
+        Optional<String> refusal = objection(own);
+        if (refusal.isEmpty() && !silent.isEmpty()) {
+            if (now < own.deadline) {
+                return;
+            }
+            refusal = Optional.of(String.join(", ", silent) + " is alive but does not answer: see its log, or stop it");
+        }
+        if (refusal.isEmpty() && !own.check.isDryRun()) {
+            refusal = replica.add(own.check.revision(), now); // storing the revision commits it
         }
         if (refusal.isPresent()) {
             proposal = Optional.empty();
             own.outcome.completeExceptionally(refused(refusal.get()));
-        } else if (silent.isEmpty() && own.check.isDryRun()) {
+        } else if (own.check.isDryRun()) {
             finish(own, List.of(), List.of());
-        } else if (silent.isEmpty()) {
+        } else {
             own.isStored = true;
             sendStatus(now); // notify the peers first, so that all nodes apply the revision in parallel
         }
     }
 
+    private Optional<String> objection(Proposal own) {
+        for (var verdict : own.verdicts.entrySet()) {
+            String refusal = verdict.getValue().refusal();
+            if (!refusal.isEmpty()) {
+                return Optional.of(peers.nameOf(verdict.getKey()) + " refuses it: " + refusal);
+            }
+        }
+        String parent = own.check.revision().header().parent();
+        return replica.history()
+                .head()
+                .filter(head -> !head.id().equals(parent))
+                .map(head -> overtakenBy(head.number()));
+    }
+
     private void conclude(Proposal own, long now) {
         Header revision = own.check.revision().header();
-        Predicate<Status> isDone = status ->
-                status.refused().equals(revision.id()) || Revision.numberOf(status.running()) >= revision.number();
-        List<String> silent = names(living.stream()
-                .filter(peer ->
-                        Optional.ofNullable(statuses.get(peer)).filter(isDone).isEmpty()));
+        List<String> silent = names(peersWithout(status ->
+                status.refused().equals(revision.id()) || Revision.numberOf(status.running()) >= revision.number()));
         if (silent.isEmpty() && !isFetching(now) || now >= own.deadline) {
-            Stream<String> here = replica
-                    .refusal()
+            List<String> failures = new ArrayList<>();
+            replica.refusal()
                     .filter(refusal -> refusal.id().equals(revision.id()))
-                    .map(refusal -> "this node: " + refusal.why())
-                    .stream();
-            Stream<String> there = statuses.entrySet().stream()
-                    .filter(status -> status.getValue().refused().equals(revision.id())
-                            && own.verdicts.containsKey(status.getKey()))
-                    .map(status -> peers.nameOf(status.getKey()) + ": "
-                            + status.getValue().refusal());
-            finish(own, Stream.concat(here, there).toList(), silent);
+                    .ifPresent(refusal -> failures.add("this node: " + refusal.why()));
+            statuses.forEach((peer, status) -> {
+                if (status.refused().equals(revision.id()) && own.verdicts.containsKey(peer)) {
+                    failures.add(peers.nameOf(peer) + ": " + status.refusal());
+                }
+            });
+            finish(own, failures, silent);
         }
     }
 
     private void finish(Proposal own, List<String> failures, List<String> silent) {
         Map<String, Long> stranded = new TreeMap<>(own.localVerdict.stranded());
-        own.verdicts
-                .values()
-                .forEach(verdict ->
-                        verdict.stranded().forEach((proxy, count) -> stranded.merge(proxy, count, Long::sum)));
+        for (Verdict verdict : own.verdicts.values()) {
+            verdict.stranded().forEach((proxy, count) -> stranded.merge(proxy, count, Long::sum));
+        }
         proposal = Optional.empty();
         own.outcome.complete(
                 new Outcome(own.check.revision().header(), stranded, 1 + own.verdicts.size(), failures, silent));
@@ -338,11 +336,9 @@ public final class Agreement {
     }
 
     public View view() {
-        Optional<String> behind = living.stream()
-                .filter(peer -> Optional.ofNullable(statuses.get(peer))
-                        .filter(status ->
-                                missing(status).isEmpty() || replica.refusal().isPresent())
-                        .isEmpty())
+        boolean hasRefused = replica.refusal().isPresent();
+        Optional<String> behind = peersWithout(
+                        status -> hasRefused || missing(status).isEmpty())
                 .findFirst()
                 .map(peer -> "the revisions of " + peers.nameOf(peer) + " are not fetched yet");
         return new View(
@@ -355,26 +351,26 @@ public final class Agreement {
                 statuses.values().stream()
                         .anyMatch(status ->
                                 status.refused().isEmpty() && !status.running().isEmpty() && !status.isOut()),
-                isCatchingUp());
+                !hasRefused && peerHasNewerRevision()); // a node that has refused a revision may never catch up
     }
 
-    /**
-     * Whether this node is catching up with newer revisions of its peers. Always false if this node has refused a
-     * revision, because it may then never catch up.
-     */
-    private boolean isCatchingUp() {
+    /** Returns the live peers that have not sent a matching status. */
+    private Stream<NodeId> peersWithout(Predicate<Status> expected) {
+        return living.stream().filter(peer -> !statuses.containsKey(peer) || !expected.test(statuses.get(peer)));
+    }
+
+    private boolean peerHasNewerRevision() {
         int newest = replica.history().head().map(Header::number).orElse(0);
-        return replica.refusal().isEmpty()
-                && statuses.values().stream()
-                        .flatMap(status -> status.held().stream())
-                        .anyMatch(id -> Revision.numberOf(id) > newest);
+        return statuses.values().stream()
+                .flatMap(status -> status.held().stream())
+                .anyMatch(id -> Revision.numberOf(id) > newest);
     }
 
     private List<String> names(Stream<NodeId> nodes) {
         return nodes.map(peers::nameOf).toList();
     }
 
-    private static RefusedException refused(String why) {
-        return new RefusedException(RefusedException.Reason.NOT_NOW, "nothing has changed, because " + why);
+    private static RefusedException refused(String reason) {
+        return new RefusedException(RefusedException.Reason.NOT_NOW, "nothing has changed, because " + reason);
     }
 }

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -56,8 +58,7 @@ public sealed interface ConfigFrame {
      * Lets peers check whether they have discovered the same targets as the sender. A node sends this frame every
      * second if it reads targets from SRV records or files.
      *
-     * @param lists one entry per SRV name or file. The key is a hash that identifies the name or file, and the value is
-     *     a hash of the targets found there
+     * @param lists maps the hash of each SRV name or file to a hash of the targets found there
      */
     record Discovers(Map<String, String> lists) implements ConfigFrame {}
 
@@ -100,11 +101,7 @@ public sealed interface ConfigFrame {
         return out.array();
     }
 
-    /**
-     * Parses a frame; empty if its type is from a later version.
-     *
-     * @throws IllegalArgumentException if the frame is malformed
-     */
+    /** Returns empty for a frame type of a later version. Throws IllegalArgumentException for a malformed frame. */
     static Optional<ConfigFrame> read(byte[] frame) {
         try {
             List<String> texts = new ArrayList<>();
@@ -131,21 +128,13 @@ public sealed interface ConfigFrame {
                         Boolean.parseBoolean(texts.get(6)));
             case "check" -> new Check(Revision.parse(texts.get(1)), Boolean.parseBoolean(texts.get(2)));
             case "verdict" ->
-                new Verdict(
-                        texts.get(1),
-                        texts.get(2),
-                        words(texts.get(3)).stream()
-                                .map(pair -> pair.split("=", 2))
-                                .collect(Collectors.toMap(pair -> pair[0], pair -> Long.valueOf(pair[1]), Long::sum)));
+                new Verdict(texts.get(1), texts.get(2), parsePairs(texts.get(3), Long::valueOf, Long::sum));
             case "want" -> new Want(words(texts.get(1)));
             case "copy" -> new Copy(Revision.parse(texts.get(1)));
             case "serves" ->
                 new Serves(
                         texts.get(1), Boolean.parseBoolean(texts.get(2)), words(texts.size() > 3 ? texts.get(3) : ""));
-            case "discovers" ->
-                new Discovers(words(texts.get(1)).stream()
-                        .map(pair -> pair.split("=", 2))
-                        .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1], (first, _) -> first)));
+            case "discovers" -> new Discovers(parsePairs(texts.get(1), hash -> hash, (first, _) -> first));
             case "show" -> new Show();
             case "served" -> new Served(texts.get(1));
             case "forget" -> new Forget(new NodeId(texts.get(1)));
@@ -155,5 +144,11 @@ public sealed interface ConfigFrame {
 
     private static List<String> words(String text) {
         return text.isEmpty() ? List.of() : List.of(text.split(" "));
+    }
+
+    private static <V> Map<String, V> parsePairs(String text, Function<String, V> value, BinaryOperator<V> merge) {
+        return words(text).stream()
+                .map(pair -> pair.split("=", 2))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> value.apply(pair[1]), merge));
     }
 }

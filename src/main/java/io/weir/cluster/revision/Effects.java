@@ -5,6 +5,7 @@ import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
+import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.OnUnhealthy;
 import io.weir.model.Plural;
@@ -15,11 +16,12 @@ import io.weir.model.Target;
 import io.weir.model.TargetSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Estimates how a configuration change affects traffic, based on the configured weights. */
 public final class Effects {
@@ -36,17 +38,14 @@ public final class Effects {
         after.proxies().forEach(proxy -> changed.put(proxy.name(), proxy));
         List<String> lines = new ArrayList<>();
         for (Proxy old : before.proxies()) {
-            Optional<Proxy> next = Optional.ofNullable(changed.remove(old.name()));
+            Proxy next = changed.remove(old.name());
             List<String> parts =
-                    new ArrayList<>(next.map(proxy -> moves(old, proxy)).orElse(List.of("takes no more connections")));
+                    new ArrayList<>(next == null ? List.of("takes no more connections") : moves(old, next));
             long left = stranded.getOrDefault(old.name(), 0L);
-            boolean resets = next.filter(proxy -> proxy.option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET)
-                    .isPresent();
-            if (left > 0) {
-                parts.add(Plural.of(left, "connection")
-                        + (resets
-                                ? " to a removed target will be reset"
-                                : (left == 1 ? " stays" : " stay") + " on a removed target"));
+            if (left > 0 && next != null && next.option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
+                parts.add(Plural.of(left, "connection") + " to a removed target will be reset");
+            } else if (left > 0) {
+                parts.add(Plural.of(left, "connection") + (left == 1 ? " stays" : " stay") + " on a removed target");
             }
             if (!parts.isEmpty()) {
                 lines.add(old.name() + ": " + String.join("; ", parts));
@@ -66,20 +65,18 @@ public final class Effects {
         }
         Map<String, Group> before = groups(old);
         Map<String, Group> after = groups(changed);
-        Stream.concat(after.keySet().stream(), before.keySet().stream())
-                .distinct()
-                .forEach(clients -> {
-                    Map<Destination, Double> from =
-                            shares(changed.listen(), old, before.getOrDefault(clients, old.defaultGroup()));
-                    Map<Destination, Double> to =
-                            shares(changed.listen(), changed, after.getOrDefault(clients, changed.defaultGroup()));
-                    long percent = moved(from, to);
-                    if (!from.equals(to) && (hasSource(from) || hasSource(to))) {
-                        parts.add("the split of new connections" + clients + " changes");
-                    } else if (percent > 0) {
-                        parts.add(percent + " % of new connections" + clients + " go elsewhere");
-                    }
-                });
+        Set<String> routes = new LinkedHashSet<>(after.keySet());
+        routes.addAll(before.keySet());
+        for (String clients : routes) {
+            var from = shares(changed.listen(), old, before.getOrDefault(clients, old.defaultGroup()));
+            var to = shares(changed.listen(), changed, after.getOrDefault(clients, changed.defaultGroup()));
+            long percent = moved(from, to);
+            if (!from.equals(to) && (hasSource(from) || hasSource(to))) {
+                parts.add("the split of new connections" + clients + " changes");
+            } else if (percent > 0) {
+                parts.add(percent + " % of new connections" + clients + " go elsewhere");
+            }
+        }
         return parts;
     }
 
@@ -91,10 +88,7 @@ public final class Effects {
         return groups;
     }
 
-    /**
-     * Whether any target is an SRV name or a file of targets. The configuration does not list the actual targets in
-     * these cases, so their shares of the traffic cannot be computed.
-     */
+    /** Whether any target is an SRV name or a file of targets, so that the actual targets' shares are unknown. */
     private static boolean hasSource(Map<Destination, Double> shares) {
         return shares.keySet().stream().map(TargetSource::of).anyMatch(Optional::isPresent);
     }
@@ -107,16 +101,15 @@ public final class Effects {
     }
 
     private static Map<Destination, Double> shares(Listen listen, Proxy proxy, Group group) {
-        boolean isTranslated = proxy.crossesFamilies()
-                && listen.addresses().stream().anyMatch(vip -> !Rules.mayServe(group, vip.family()));
+        List<IpAddress.Family> families =
+                listen.addresses().stream().map(IpAddress::family).toList();
+        boolean anyFamily = families.isEmpty()
+                || proxy.crossesFamilies() && families.stream().anyMatch(family -> !Rules.mayServe(group, family));
         List<Target> serving = group.targets().stream()
                 .filter(target -> !group.options(target).backup())
-                .filter(target -> listen.addresses().isEmpty()
-                        || isTranslated
+                .filter(target -> anyFamily
                         || !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
-                        || listen.addresses().stream()
-                                .anyMatch(vip ->
-                                        vip.family() == endpoint.address().family()))
+                        || families.contains(endpoint.address().family()))
                 .toList();
         double sum = Math.max(1, serving.stream().mapToInt(Target::weight).sum());
         return serving.stream()

@@ -69,10 +69,7 @@ public record History(Map<String, Header> all) {
                         other.number() < header.number() && other.content().equals(header.content()));
     }
 
-    /**
-     * Whether a revision returns to an earlier configuration text. False if the revision has the same text as its
-     * parent, because it then changes nothing.
-     */
+    /** Whether a revision returns to an earlier text that differs from its parent's text. */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
@@ -96,9 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // Suppose that a node's initial revision was discarded, and an operator has acknowledged the loss. If that node
-        // is reinstalled, it creates the same revision again, with a new id. Recognize the revision by its text, so
-        // that the operator is not asked again.
+        // A reinstalled node creates its initial revision again, with a new id. If an operator has acknowledged the
+        // loss of that revision, recognize it by its text, so that the operator is not asked again.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -108,8 +104,8 @@ public record History(Map<String, Header> all) {
                 .filter(header ->
                         !onChain.contains(header.id()) && !header.isByTimer() && !settled.contains(header.id()))
                 .filter(header -> chain.stream()
-                        .noneMatch(won ->
-                                won.number() >= header.number() && won.content().equals(header.content())))
+                        .noneMatch(winner -> winner.number() >= header.number()
+                                && winner.content().equals(header.content())))
                 .filter(header -> !header.parent().isEmpty() || !settledFirstTexts.contains(header.withoutLists()))
                 .filter(header -> !header.parent().isEmpty() || !differsOnlyInLists(header, chain))
                 .filter(header -> !mayBeAncestor(header, chain))
@@ -124,10 +120,9 @@ public record History(Map<String, Header> all) {
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // A difference in the access lists does count in one case: the chain has only its initial revision, and
-                // both that revision and "first" store access lists.
-                .filter(won -> chain.size() > 1 || !first.isFirstWithLists() || !won.isFirstWithLists())
-                .anyMatch(won -> first.withoutLists().equals(won.withoutLists()));
+                // The lists do count if the chain has only its initial revision, and both revisions store lists.
+                .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
+                .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
     }
 
     /**
@@ -137,9 +132,8 @@ public record History(Map<String, Header> all) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // If the chain has its maximum length, its ancestors may have been pruned. In that case, also compare creation
-        // times. A revision cannot be an ancestor if it is newer than the chain's oldest revision. Initial revisions,
-        // which have no parent, are exempt from this comparison.
+        // The ancestors of a chain of maximum length may have been pruned, so also compare creation times: a revision
+        // that is newer than the chain's oldest is no ancestor. Initial revisions are exempt.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();
@@ -161,10 +155,7 @@ public record History(Map<String, Header> all) {
         return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
     }
 
-    /**
-     * Returns the revision number up to which old revisions may be deleted. Revisions that were discarded in a conflict
-     * (see {@link #lost}) must be kept, so the result is below their numbers.
-     */
+    /** Returns the number up to which revisions may be deleted. It is below that of each {@link #lost} revision. */
     int floor() {
         int floor = head().map(head -> head.number() - kept(head)).orElse(0);
         return floor <= 0

@@ -51,9 +51,11 @@ public final class Replica {
         this.history = store.history();
         this.repairAt = now;
         this.fallback = store.fallback();
-        store.unreadable().stream()
-                .filter(id -> Revision.numberOf(id) > Revision.numberOf(running))
-                .forEach(id -> noteUnstored(id, "its file is damaged, or of a later version"));
+        for (String id : store.unreadable()) {
+            if (Revision.numberOf(id) > Revision.numberOf(running)) {
+                storeFailure = Optional.of(new Refusal(id, "its file is damaged, or of a later version"));
+            }
+        }
         store.list()
                 .forEach((header, storedAt) ->
                         deadlines.put(header.id(), now + RevisionStore.millisLeft(header, storedAt, wall)));
@@ -79,8 +81,8 @@ public final class Replica {
     }
 
     /** Checks whether this node can run a proposed revision. Except in a dry run, also reserves disk space for it. */
-    ConfigFrame.Verdict examine(Revision revision, boolean isDryRun) {
-        ConfigFrame.Verdict verdict = runner.check(revision, isDryRun);
+    Verdict examine(Revision revision, boolean isDryRun) {
+        Verdict verdict = runner.check(revision, isDryRun);
         try {
             if (verdict.refusal().isEmpty() && !isDryRun) {
                 store.stage(revision);
@@ -88,7 +90,7 @@ public final class Replica {
             }
             return verdict;
         } catch (IOException full) {
-            return new ConfigFrame.Verdict(revision.id(), cannotStore(full), Map.of());
+            return new Verdict(revision.id(), cannotStore(full), Map.of());
         }
     }
 
@@ -108,8 +110,9 @@ public final class Replica {
         return Optional.empty();
     }
 
-    void noteUnstored(String id, String why) {
-        storeFailure = Optional.of(new Refusal(id, why));
+    /** Stores a revision that the cluster has committed. A failure is reported by {@link #refusal}. */
+    void addCommitted(Revision revision, long now) {
+        add(revision, now).ifPresent(error -> storeFailure = Optional.of(new Refusal(revision.id(), error)));
     }
 
     private static String cannotStore(IOException failed) {
@@ -133,15 +136,15 @@ public final class Replica {
             history = store.repair() ? store.history() : history;
         }
         List<Header> wanted = wanted(now);
-        boolean isRefused = !wanted.isEmpty()
-                && runFailure
-                        .filter(refusal -> refusal.id().equals(wanted.getFirst().id()))
-                        .isPresent();
-        if (wanted.isEmpty() || isRefused && now < retryAt) {
+        if (wanted.isEmpty()) {
             return;
         }
-        runFailure = attempt(wanted.getFirst())
-                .map(why -> new Refusal(wanted.getFirst().id(), why));
+        Header newest = wanted.getFirst();
+        boolean isRefused = runFailure.isPresent() && runFailure.get().id().equals(newest.id());
+        if (isRefused && now < retryAt) {
+            return;
+        }
+        runFailure = attempt(newest).map(error -> new Refusal(newest.id(), error));
         retryAt = now + RETRY_MS;
         if (runFailure.isPresent() && !isRefused && !running.isEmpty()) {
             for (Header earlier : wanted.subList(1, wanted.size())) {
@@ -155,18 +158,13 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions that this node should run, in order of preference: the newest, and then its ancestors.
-     *
-     * <p>A revision can have a deadline by which an operator must confirm it. If the newest revision has missed its
-     * deadline, this method first adds a revision that rolls it back. The unconfirmed revision is left out of the list,
-     * even if the rollback cannot be added.
+     * Lists the revisions to run, newest first. If the newest was not confirmed in time, first adds a revision that
+     * rolls it back. The unconfirmed revision is left out even if the rollback cannot be added.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
             Header head = history.head().orElseThrow();
-            read(head.parent())
-                    .map(earlier -> Revision.takingBack(head, earlier.text()))
-                    .ifPresent(back -> add(back, now).ifPresent(why -> noteUnstored(back.id(), why)));
+            read(head.parent()).ifPresent(earlier -> addCommitted(Revision.takingBack(head, earlier.text()), now));
         }
         return history.chain().stream().skip(isOverdue(now) ? 1 : 0).toList();
     }
@@ -184,7 +182,7 @@ public final class Replica {
                 ? Optional.of("its file is damaged: restart weir to fetch it again")
                 : revision.filter(_ -> !header.id().equals(checked))
                         .map(unchecked -> runner.check(unchecked, false).refusal())
-                        .filter(why -> !why.isEmpty())
+                        .filter(error -> !error.isEmpty())
                         .or(() -> runner.run(revision.get()));
         checked = "";
         running = refusal.isEmpty() ? header.id() : running;
@@ -214,10 +212,7 @@ public final class Replica {
     /** Applies revisions (versions of the cluster's shared configuration) to the running node. */
     public interface Runner {
 
-        /**
-         * Checks whether the node can apply a revision. A dry run also counts the connections of the targets that the
-         * revision would remove.
-         */
+        /** Checks whether the node can apply a revision. A dry run also counts the connections to removed targets. */
         Verdict check(Revision revision, boolean isDryRun);
 
         /** Applies a revision. On failure, the node keeps its previous configuration and the error is returned. */

@@ -41,11 +41,8 @@ public record Revision(Header header, String stored) {
     public record Origin(String author, String node, long time, String note) {}
 
     /**
-     * The metadata of a configuration revision.
-     *
      * @param parent the id of the preceding revision; empty for a first revision, which starts a history
-     * @param content a hash of the configuration text, including any copies of access list files that are embedded in
-     *     it
+     * @param content a hash of the configuration text, including the embedded copies of access list files
      * @param withoutLists in a first revision, a hash of the configuration text without the embedded access lists. In
      *     all later revisions, a copy of {@code content}
      * @param isFirstWithLists whether this is a first revision with embedded access lists
@@ -93,12 +90,8 @@ public record Revision(Header header, String stored) {
     /** Creates a revision that rolls back an unconfirmed revision. Every node computes an identical result. */
     static Revision takingBack(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
-        return of(
-                Optional.of(unconfirmed),
-                new Origin(TIMER, "", time, "revision " + unconfirmed.number() + " was not confirmed"),
-                0,
-                List.of(),
-                earlierText);
+        Origin origin = new Origin(TIMER, "", time, "revision " + unconfirmed.number() + " was not confirmed");
+        return of(Optional.of(unconfirmed), origin, 0, List.of(), earlierText);
     }
 
     /** @throws IllegalArgumentException if the text is malformed or uses a newer version of the format */
@@ -116,17 +109,14 @@ public record Revision(Header header, String stored) {
         String text = stored.substring(end + 2);
         String content = hash(text);
         boolean isFirst = field.apply("parent").isEmpty();
+        long time = Long.parseLong(field.apply("time"));
         Header header = new Header(
                 field.apply("number") + "-" + hash(stored),
                 field.apply("parent"),
                 content,
                 isFirst ? hashWithoutLists(text) : content,
                 isFirst && LIST.matcher(text).find(),
-                new Origin(
-                        field.apply("author"),
-                        field.apply("node"),
-                        Long.parseLong(field.apply("time")),
-                        field.apply("note")),
+                new Origin(field.apply("author"), field.apply("node"), time, field.apply("note")),
                 Integer.parseInt(field.apply("confirm")),
                 Stream.of(field.apply("settles").split(" "))
                         .filter(Revision::isId)

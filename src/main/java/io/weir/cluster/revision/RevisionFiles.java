@@ -47,15 +47,11 @@ public final class RevisionFiles implements RevisionStore {
     private String staged = "";
     private volatile Optional<String> storageError = Optional.empty();
 
-    /**
-     * Reads the directory without writing to it.
-     *
-     * @throws IOException if the directory exists but cannot be read
-     */
+    /** Reads the directory without writing to it. A missing directory counts as empty. */
     public RevisionFiles(Path directory, RunRecord record) throws IOException {
         this.directory = directory;
         this.record = record;
-        names().forEach(this::enter);
+        names().forEach(this::load);
         this.last = record.read();
         last.filter(entry -> history().get(entry.id()).isEmpty())
                 .flatMap(this::restored)
@@ -89,12 +85,12 @@ public final class RevisionFiles implements RevisionStore {
             return files.map(file -> String.valueOf(file.getFileName()))
                     .filter(Revision::isId)
                     .collect(Collectors.toSet());
-        } catch (NoSuchFileException first) {
+        } catch (NoSuchFileException missing) {
             return Set.of();
         }
     }
 
-    private void enter(String id) {
+    private void load(String id) {
         try {
             listed.put(
                     read(id).header(),
@@ -135,10 +131,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /**
-     * Writes a revision to a temporary file. If the revision is a rollback, write errors are ignored, because a
-     * rollback must work even on a full disk.
-     */
+    /** Writes a revision to a temporary file. A rollback ignores write errors, as it must work on a full disk. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {
@@ -235,17 +228,11 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /**
-     * Records that the node runs a revision.
-     *
-     * @param unresolved the revision's host names that do not resolve now. These names do not have to resolve when the
-     *     node starts the next time
-     */
+    /** @param unresolved the revision's host names that do not resolve now, and need not resolve at the next start */
     public void markRunning(Revision revision, Set<String> unresolved) {
-        inUse = Stream.concat(
-                        Stream.of(revision),
-                        history().get(revision.header().parent()).flatMap(parent -> find(parent.id())).stream())
-                .collect(Collectors.toMap(Revision::id, each -> each));
+        Optional<Revision> parent = history().get(revision.header().parent()).flatMap(header -> find(header.id()));
+        inUse = new HashMap<>(Map.of(revision.id(), revision));
+        parent.ifPresent(found -> inUse.put(found.id(), found));
         last = Optional.of(new RunRecord.Entry(revision.id(), revision.header().content(), unresolved, ""));
         record.write(revision, unresolved);
     }
@@ -279,7 +266,7 @@ public final class RevisionFiles implements RevisionStore {
     public Optional<String> fallback() {
         try {
             return Optional.of(OwnFiles.read(directory.resolve(FALLBACK), 64).strip());
-        } catch (IOException none) {
+        } catch (IOException missing) {
             return Optional.empty();
         }
     }

@@ -37,21 +37,12 @@ public interface RevisionStore {
 
     Optional<String> lastRun();
 
-    /**
-     * Detects revision files that were deleted, and writes the revisions that exist only in memory to disk.
-     *
-     * @return whether the result of {@link #list} has changed
-     */
+    /** Detects deleted files, and writes revisions that exist only in memory. Returns whether {@link #list} changed. */
     boolean repair();
 
     /**
-     * Lists the revisions that a starting node tries to run, in this order:
-     *
-     * <ol>
-     *   <li>The fallback revision, if any. This is an older revision that the node ran after the newest had failed.
-     *   <li>The newest revision. If its confirmation by an operator is overdue, its predecessor is listed instead.
-     *   <li>The revision that the node ran last.
-     * </ol>
+     * Lists the revisions that a starting node tries to run: first the {@link #fallback()}, then the newest revision
+     * (or its parent, if the confirmation is overdue), and then the revision that the node ran last.
      */
     default List<Header> candidates(long wall) {
         History history = history();
@@ -70,10 +61,7 @@ public interface RevisionStore {
         return header.confirmSeconds() > 0 && millisLeft(header, list().getOrDefault(header, wall), wall) == 0;
     }
 
-    /**
-     * Returns the time until an unconfirmed revision is rolled back. The result never exceeds the full timeout, even if
-     * the wall clock has jumped back.
-     */
+    /** Returns the time until a rollback. It never exceeds the full timeout, even if the wall clock has jumped back. */
     static long millisLeft(Header header, long storedAt, long wall) {
         long whole = 1000L * header.confirmSeconds();
         return Math.clamp(storedAt + whole - wall, 0, whole);

@@ -14,8 +14,6 @@ import java.util.function.UnaryOperator;
 public interface Revisions {
 
     /**
-     * A proposed configuration text.
-     *
      * @param name the name of the text's source, for error messages
      * @param parent the revision that the text is based on; empty for the current one
      * @param confirmSeconds the time after which the change is rolled back unless it is confirmed; 0 means never
@@ -23,8 +21,6 @@ public interface Revisions {
     record Draft(String name, String text, Optional<String> parent, int confirmSeconds) {}
 
     /**
-     * The result of a change.
-     *
      * @param parent the id of the revision that the change is compared with
      * @param effects how the change affects traffic. The number of affected connections is included only in a dry run
      * @param isNew false if the proposed configuration text equals the text of the current revision
@@ -39,12 +35,7 @@ public interface Revisions {
     /** Reads a revision. {@code name} is its number or id, or is empty for the revision that this node runs. */
     Revision read(Optional<String> name);
 
-    /**
-     * The two parts of a revision's text.
-     *
-     * @param text the configuration itself
-     * @param lists copies of the access list files that the configuration names, encoded as comment lines
-     */
+    /** A revision's configuration, and the copies of its access list files, which are encoded as comment lines. */
     record Parts(String text, String lists) {}
 
     Parts partsOf(Revision revision);
@@ -54,10 +45,7 @@ public interface Revisions {
     /** Restores the named revision. The default is the newest revision whose text differs from the current text. */
     Result rollback(Optional<String> name, boolean isDryRun);
 
-    /**
-     * Confirms the newest revision, to prevent its rollback. Also clears the alert about revisions that were discarded
-     * after a network partition.
-     */
+    /** Prevents the newest revision's rollback, and clears the alert about revisions discarded after a partition. */
     Result confirm();
 
     /** Creates a revision by applying a function to the current configuration. Comments in the text are kept. */

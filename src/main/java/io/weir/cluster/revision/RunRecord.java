@@ -19,10 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which revision (numbered version) of the configuration a node runs. Each revision is stored in a file of its
- * own, and this record lets the node notice if that file is lost.
- *
- * <p>The record is written to two files. Both start with these lines:
+ * Records which revision a node runs, so that the node notices if that revision's file is lost. The record is written
+ * to two files. Both start with these lines:
  *
  * <pre>
  * weir-running 1
@@ -31,8 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param onDisk the file that survives a reboot. After the two lines above, it holds only the revision's metadata. It
  *     is overwritten in place, which works even if the disk is full
- * @param runtimeCopy the file that a reboot removes. After the two lines above, it holds the metadata and the
- *     configuration text
+ * @param runtimeCopy the file that a reboot removes. After the two lines above, it holds the whole revision
  * @param isAdopted whether an earlier process left its BPF programs pinned. If not, {@code runtimeCopy} is stale
  */
 public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
@@ -44,8 +41,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     /**
      * @param content the hash of the revision's text
      * @param unresolved the host names that did not resolve while the revision was running
-     * @param stored the rest of the record file. In {@code runtimeCopy}, this is the whole revision. In {@code onDisk},
-     *     it is the revision's header, padded with zeros
+     * @param stored the rest of the file: the whole revision, or its header padded with zeros
      */
     public record Entry(String id, String content, Set<String> unresolved, String stored) {
 
@@ -78,9 +74,8 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
 
     /** Returns the existing files that record the running revision. A starting node reads them in this order. */
     public List<Path> files() {
-        return Stream.concat(Stream.of(runtimeCopy).filter(_ -> isAdopted), Stream.of(onDisk))
-                .filter(Files::exists)
-                .toList();
+        Stream<Path> files = isAdopted ? Stream.of(runtimeCopy, onDisk) : Stream.of(onDisk);
+        return files.filter(Files::exists).toList();
     }
 
     Optional<Entry> read() {
