@@ -10,30 +10,22 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
-/**
- * Finds the address where peers reach this node. If none is configured, one is derived from the host's network, because
- * peers cannot connect to 0.0.0.0.
- */
+/** Finds the address where peers reach this node, because they cannot connect to a wildcard address. */
 public final class AdvertisedAddress {
 
     private AdvertisedAddress() {}
 
     /**
-     * Returns the address to advertise. In order of preference, this is:
-     * <ol>
-     * <li>the configured address
-     * <li>the source address of the route to the first seed
-     * <li>the first address of an interface
-     * </ol>
+     * Returns the configured address, else the source address towards the first seed, else an interface's address.
      *
      * @throws IllegalStateException if the host has no usable address
      */
     static IpAddress of(Cluster settings) {
         IpAddress bind = settings.bindAddress();
-        Optional<IpAddress> configured =
-                settings.advertiseAddress().or(() -> Optional.of(bind).filter(address -> !address.isUnspecified()));
-        return configured
+        return settings.advertiseAddress()
+                .or(() -> Optional.of(bind).filter(address -> !address.isUnspecified()))
                 .or(() -> towards(settings.seeds(), bind.family()))
                 .or(() -> ofInterface(bind.family()))
                 .orElseThrow(() -> new IllegalStateException(
@@ -50,10 +42,7 @@ public final class AdvertisedAddress {
         if (!settings.findsBindAddress()) {
             return settings;
         }
-        List<InetSocketAddress> seeds = settings.seeds().stream()
-                .map(seed -> new InetSocketAddress(seed.host(), seed.port()))
-                .filter(seed -> !seed.isUnresolved())
-                .toList();
+        List<InetSocketAddress> seeds = resolve(settings.seeds()).toList();
         Optional<IpAddress> own = seeds.stream()
                 .map(InetSocketAddress::getAddress)
                 .filter(AdvertisedAddress::isOwn)
@@ -75,11 +64,15 @@ public final class AdvertisedAddress {
         }
     }
 
-    private static Optional<IpAddress> towards(List<Seed> seeds, IpAddress.Family family) {
+    private static Stream<InetSocketAddress> resolve(List<Seed> seeds) {
         return seeds.stream()
                 .map(seed -> new InetSocketAddress(seed.host(), seed.port()))
-                .filter(seed ->
-                        !seed.isUnresolved() && IpAddress.of(seed.getAddress()).family() == family)
+                .filter(seed -> !seed.isUnresolved());
+    }
+
+    private static Optional<IpAddress> towards(List<Seed> seeds, IpAddress.Family family) {
+        return resolve(seeds)
+                .filter(seed -> IpAddress.of(seed.getAddress()).family() == family)
                 .flatMap(seed -> source(seed).stream())
                 .findFirst();
     }

@@ -23,52 +23,44 @@ final class Aliases {
     private final PeerAddress self;
     private final Predicate<PeerAddress> isMember;
 
-    private record Alias(PeerAddress own, long since) {}
+    private record Alias(PeerAddress advertised, long since) {}
 
     Aliases(PeerAddress self, Predicate<PeerAddress> isMember) {
         this.self = self;
         this.isMember = isMember;
     }
 
-    /** Records that this node connected to {@code called}, and reached a peer that advertises {@code own}. */
-    synchronized void answered(PeerAddress called, PeerAddress own, long now) {
-        aliases.remove(called);
-        if (!own.equals(called)) {
-            aliases.put(called, new Alias(own, now));
+    synchronized void answered(PeerAddress dialed, PeerAddress advertised, long now) {
+        aliases.remove(dialed);
+        if (!advertised.equals(dialed)) {
+            aliases.put(dialed, new Alias(advertised, now));
         }
         if (aliases.size() > REMEMBERED) {
             aliases.pollFirstEntry();
         }
     }
 
-    /**
-     * If the dialed address is an alias of a member, returns that member's advertised address. Otherwise returns the
-     * dialed address.
-     */
-    PeerAddress resolve(PeerAddress called, long now) {
-        Optional<Alias> alias;
+    /** Returns the member's advertised address if the dialed address is its alias, and else the dialed address. */
+    PeerAddress resolve(PeerAddress dialed, long now) {
+        Alias alias;
         synchronized (this) {
-            alias = Optional.ofNullable(aliases.get(called));
+            alias = aliases.get(dialed);
         }
-        return alias.filter(known -> now - known.since() < VALID_NANOS)
-                .map(Alias::own)
-                .filter(this::isKnown)
-                .orElse(called);
+        return alias != null && now - alias.since() < VALID_NANOS && isKnown(alias.advertised())
+                ? alias.advertised()
+                : dialed;
     }
 
-    /**
-     * Returns the advertised address of the node that last answered at the dialed address. That node may be dead by
-     * now. If no node has answered there, returns the dialed address.
-     */
-    synchronized PeerAddress lastOwner(PeerAddress called) {
-        return Optional.ofNullable(aliases.get(called)).map(Alias::own).orElse(called);
+    /** Like {@link #resolve}, but also uses expired aliases and those of dead nodes. */
+    synchronized PeerAddress lastOwner(PeerAddress dialed) {
+        return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }
 
-    boolean leadsToMember(PeerAddress called, long now) {
-        return isKnown(resolve(called, now));
+    boolean leadsToMember(PeerAddress dialed, long now) {
+        return isKnown(resolve(dialed, now));
     }
 
-    private boolean isKnown(PeerAddress own) {
-        return own.equals(self) || isMember.test(own);
+    private boolean isKnown(PeerAddress advertised) {
+        return advertised.equals(self) || isMember.test(advertised);
     }
 }

@@ -8,10 +8,7 @@ import java.io.IOException;
 import java.io.ObjectInput;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Deserializes messages that contain only classes on the {@link MessageAllowlist}. The reader never allocates more
- * bytes than the message has.
- */
+/** Deserializes only classes on the {@link MessageAllowlist}, and never allocates more bytes than the message has. */
 final class AllowlistInput implements ObjectInput {
 
     /** The maximum nesting depth of objects. A gossiped membership record is nested six levels deep. */
@@ -47,7 +44,7 @@ final class AllowlistInput implements ObjectInput {
             case AllowlistOutput.TEXT -> in.readUTF();
             case AllowlistOutput.BYTES -> readBytes();
             case AllowlistOutput.CONSTANT -> MessageAllowlist.constant(in.readByte(), in.readByte());
-            case AllowlistOutput.OWN_FORM -> readKnown();
+            case AllowlistOutput.EXTERNALIZABLE -> readKnown();
             default -> throw new IllegalArgumentException("unknown object encoding: " + form);
         };
     }

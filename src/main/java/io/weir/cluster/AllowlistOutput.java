@@ -6,7 +6,6 @@ import java.io.Externalizable;
 import java.io.IOException;
 import java.io.ObjectOutput;
 import java.io.OutputStream;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +16,7 @@ final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
     static final int TEXT = 1;
     static final int BYTES = 2;
     static final int CONSTANT = 3;
-    static final int OWN_FORM = 4;
+    static final int EXTERNALIZABLE = 4;
 
     private final Consumer<Sighting> sightings;
 
@@ -40,23 +39,17 @@ final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
                 writeInt(bytes.length);
                 write(bytes);
             }
-            default -> writeKnown(value);
+            case Enum<?> constant -> {
+                writeByte(CONSTANT);
+                writeByte(MessageAllowlist.number(constant));
+                writeByte(constant.ordinal());
+            }
+            default -> {
+                MessageAllowlist.sighting(value).ifPresent(sightings);
+                writeByte(EXTERNALIZABLE);
+                writeByte(MessageAllowlist.number(value));
+                ((Externalizable) value).writeExternal(this);
+            }
         }
-    }
-
-    private void writeKnown(Object value) throws IOException {
-        Optional<Integer> constant = MessageAllowlist.constantNumber(value);
-        if (constant.isPresent()) {
-            writeByte(CONSTANT);
-            writeByte(constant.get());
-            writeByte(((Enum<?>) value).ordinal());
-            return;
-        }
-        int number = MessageAllowlist.number(value)
-                .orElseThrow(() -> new IllegalArgumentException(value.getClass() + " is not on the allowlist"));
-        MessageAllowlist.sighting(value).ifPresent(sightings);
-        writeByte(OWN_FORM);
-        writeByte(number);
-        ((Externalizable) value).writeExternal(this);
     }
 }

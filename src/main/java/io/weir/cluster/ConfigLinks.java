@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster;
 
-import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
 import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.Links;
@@ -48,10 +47,7 @@ public final class ConfigLinks {
     public boolean send(NodeId peer, byte[] frame) {
         return supportsConfig.getOrDefault(peer, false)
                 && frame.length <= LinkKind.CONFIG.frameBytes()
-                && membership
-                        .addressOf(peer)
-                        .map(there -> links.send(DialTarget.node(peer, there), LinkKind.CONFIG, frame))
-                        .orElse(false);
+                && membership.send(peer, LinkKind.CONFIG, frame);
     }
 
     /** Creates a one-time token with which a joining node can fetch {@code welcome}: the keyring and configuration. */

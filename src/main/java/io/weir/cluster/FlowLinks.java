@@ -2,6 +2,7 @@ package io.weir.cluster;
 
 import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
+import io.weir.cluster.link.Identity.Capability;
 import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.OutgoingLink;
@@ -26,14 +27,44 @@ final class FlowLinks implements AutoCloseable {
     private volatile Optional<PersistenceExchange> persistence = Optional.empty();
 
     /** The link to one peer process. {@code up} is the link state that was last reported to {@link Replication}. */
-    private static final class Route {
+    private final class Route implements OutgoingLink.Listener {
+        private final NodeId node;
         private final PeerAddress address;
         private Optional<OutgoingLink> link = Optional.empty();
         private boolean up;
-        private boolean closed;
 
-        Route(PeerAddress address) {
+        Route(NodeId node, PeerAddress address) {
+            this.node = node;
             this.address = address;
+        }
+
+        void dial() {
+            link = Optional.of(links.keep(DialTarget.node(node, address), LinkKind.FLOWS, this));
+        }
+
+        @Override
+        public void up(Identity peer) {
+            synchronized (FlowLinks.this) {
+                if (equals(routes.get(node)) && peer.node().equals(node)) {
+                    up = true;
+                    Link adapter = new Link(node, this, holds(peer), peer.has(Capability.CLOSE_FLAGS));
+                    replication.ifPresent(listener -> listener.up(adapter));
+                    if (peer.has(Capability.PERSISTENCE)) {
+                        persistence.ifPresent(exchange -> exchange.up(node, adapter::offer));
+                    }
+                }
+            }
+        }
+
+        @Override
+        public void down() {
+            synchronized (FlowLinks.this) {
+                if (up) {
+                    up = false;
+                    replication.ifPresent(listener -> listener.down(node));
+                    persistence.ifPresent(exchange -> exchange.down(node));
+                }
+            }
         }
     }
 
@@ -44,7 +75,7 @@ final class FlowLinks implements AutoCloseable {
     /** Starts flow replication with all current and future cluster members. */
     synchronized void replicate(Replication listener) {
         replication = Optional.of(listener);
-        routes.forEach(this::dial);
+        routes.values().forEach(Route::dial);
     }
 
     void share(PersistenceExchange exchange) {
@@ -54,50 +85,21 @@ final class FlowLinks implements AutoCloseable {
     /** Opens a link to a node that joined or restarted. */
     synchronized void to(NodeId node, PeerAddress address) {
         end(node);
-        Route route = new Route(address);
+        Route route = new Route(node, address);
         routes.put(node, route);
         if (replication.isPresent()) {
-            dial(node, route);
-        }
-    }
-
-    private void dial(NodeId node, Route route) {
-        route.link = Optional.of(
-                links.keep(DialTarget.node(node, route.address), LinkKind.FLOWS, new OutgoingLink.Listener() {
-                    @Override
-                    public void up(Identity peer) {
-                        isUp(node, route, peer);
-                    }
-
-                    @Override
-                    public void down() {
-                        isDown(node, route);
-                    }
-                }));
-    }
-
-    private synchronized void isUp(NodeId node, Route route, Identity peer) {
-        if (!route.closed && peer.node().equals(node)) {
-            route.up = true;
-            Link link = new Link(node, route, holds(peer), peer.readsCloseFlags());
-            replication.ifPresent(listener -> listener.up(link));
-            persistence.filter(_ -> peer.holdsPersistence()).ifPresent(exchange -> exchange.up(node, link::offer));
+            route.dial();
         }
     }
 
     private static FlowKind holds(Identity peer) {
-        if (peer.holdsDirect()) {
-            return peer.holdsCrossFamily() ? FlowKind.CROSS_FAMILY : FlowKind.DIRECT;
+        if (peer.has(Capability.DIRECT_RETURN)) {
+            return peer.has(Capability.CROSS_FAMILY) ? FlowKind.CROSS_FAMILY : FlowKind.DIRECT;
         }
-        return peer.holdsSources() ? FlowKind.TRANSLATED : peer.holdsSplices() ? FlowKind.SPLICED : FlowKind.PLAIN;
-    }
-
-    private synchronized void isDown(NodeId node, Route route) {
-        if (route.up) {
-            route.up = false;
-            replication.ifPresent(listener -> listener.down(node));
-            persistence.ifPresent(exchange -> exchange.down(node));
+        if (peer.has(Capability.SOURCE_NAT)) {
+            return FlowKind.TRANSLATED;
         }
+        return peer.has(Capability.SPLICING) ? FlowKind.SPLICED : FlowKind.PLAIN;
     }
 
     synchronized void left(NodeId node) {
@@ -112,8 +114,7 @@ final class FlowLinks implements AutoCloseable {
 
     private void end(NodeId node) {
         Optional.ofNullable(routes.remove(node)).ifPresent(route -> {
-            route.closed = true;
-            isDown(node, route);
+            route.down();
             route.link.ifPresent(links::release);
         });
     }

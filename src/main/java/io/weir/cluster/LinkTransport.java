@@ -31,11 +31,7 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /**
-     * A fake seed address, which makes scalecube send its member table even if it knows no other node. This class
-     * copies each such message to unreachable peers, so that they can rejoin. Nothing is sent to the fake address
-     * itself.
-     */
+    /** A fake seed that receives nothing. It makes scalecube send its member table even if it knows no other node. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */
@@ -111,11 +107,11 @@ final class LinkTransport implements Transport {
     }
 
     private void send(PeerAddress to, byte[] bytes) {
-        PeerAddress own = resolver.apply(to);
-        if (own.toString().equals(address)) {
+        PeerAddress advertised = resolver.apply(to);
+        if (advertised.toString().equals(address)) {
             return; // the address (a VIP or host name) refers to this node itself
         }
-        if (stopped || !links.send(DialTarget.at(own), LinkKind.CONTROL, bytes)) {
+        if (stopped || !links.send(DialTarget.at(advertised), LinkKind.CONTROL, bytes)) {
             throw new IllegalStateException("cannot queue a message to " + to);
         }
     }

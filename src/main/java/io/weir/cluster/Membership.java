@@ -42,7 +42,7 @@ public final class Membership implements AutoCloseable {
     private final UUID boot = UUID.randomUUID();
     private final long started = System.nanoTime();
     private final PeerAddress address;
-    private final Roster peers;
+    private final Roster roster;
     private final PeerSearch search;
     private final NameClash clash = new NameClash();
     private final Aliases aliases;
@@ -68,16 +68,16 @@ public final class Membership implements AutoCloseable {
         Swim.requireHostName();
         this.self = self;
         this.hostName = hostName;
-        this.peers = new Roster(self);
+        this.roster = new Roster(self);
         this.address = new PeerAddress(AdvertisedAddress.of(settings).toString(), settings.bindPort());
         names.met(identity());
         List<PeerAddress> seeds = others(settings.seeds());
-        this.aliases = new Aliases(address, peers::isPresent);
+        this.aliases = new Aliases(address, roster::isPresent);
         this.search = new PeerSearch(seeds, address, aliases, settings.gossip().pushPull());
         this.links = listen(settings, keyring);
         this.flows = new FlowLinks(links);
         this.configs = new ConfigLinks(this, links);
-        this.changes = new MembershipChanges(peers, this::present, links, flows, log);
+        this.changes = new MembershipChanges(roster, this::present, links, flows, log);
         AllowlistCodec codec = new AllowlistCodec(changes::seen);
         this.transport = new LinkTransport(
                 address, links, codec, there -> aliases.resolve(there, System.nanoTime()), this::missing);
@@ -87,11 +87,7 @@ public final class Membership implements AutoCloseable {
                 changes);
     }
 
-    /**
-     * Checks that this host's name resolves, and that the host has an address at which peers can reach it.
-     *
-     * @throws IllegalStateException if either check fails
-     */
+    /** @throws IllegalStateException if this host's name does not resolve, or it has no address for peers to reach */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
         AdvertisedAddress.of(AdvertisedAddress.bound(settings));
@@ -105,19 +101,14 @@ public final class Membership implements AutoCloseable {
     }
 
     private Links listen(Cluster settings, Keyring keyring) {
+        LinkSecurity security = new LinkSecurity(keyring, settings.requireForwardSecrecy());
         try {
-            return new Links(
-                    settings.bindAddress(),
-                    settings.bindPort(),
-                    security(keyring, settings),
-                    this::identity,
-                    new LinkEvents());
+            return new Links(settings.bindAddress(), settings.bindPort(), security, this::identity, new LinkEvents());
         } catch (IOException e) {
             throw new IllegalStateException(
                     "cannot listen for peers on " + settings.bindAddress().beforePort() + ":" + settings.bindPort()
-                            + " (" + e.getMessage()
-                            + "): correct :bind-address or :bind-port of :cluster, or stop the program that"
-                            + " uses the port",
+                            + " (" + e.getMessage() + "): correct :bind-address or :bind-port of :cluster,"
+                            + " or stop the program that uses the port",
                     e);
         }
     }
@@ -155,7 +146,7 @@ public final class Membership implements AutoCloseable {
 
     /** Returns all members, including this node and nodes that recently died or left, sorted by id. */
     public List<Member> members() {
-        List<Member> members = new ArrayList<>(peers.view(System.nanoTime()));
+        List<Member> members = new ArrayList<>(roster.view(System.nanoTime()));
         members.add(new Member(self, boot, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - started)));
         members.sort(Comparator.comparing(Member::node));
         return List.copyOf(members);
@@ -167,17 +158,17 @@ public final class Membership implements AutoCloseable {
 
     /** Returns the ids of all alive or suspected members, including this node. */
     public Set<NodeId> present() {
-        return members().stream()
-                .filter(member -> member.state().isPresent())
-                .map(Member::node)
-                .collect(Collectors.toCollection(TreeSet::new));
+        Set<NodeId> present = peers();
+        present.add(self);
+        return present;
     }
 
     /** Returns the ids of the other alive or suspected members, as a new sorted set. */
     public Set<NodeId> peers() {
-        Set<NodeId> peers = new TreeSet<>(present());
-        peers.remove(self());
-        return peers;
+        return roster.view(System.nanoTime()).stream()
+                .filter(member -> member.state().isPresent())
+                .map(Member::node)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     public Subscription<MembershipEvent> subscribe(int capacity) {
@@ -197,11 +188,10 @@ public final class Membership implements AutoCloseable {
         return changes.gossips.subscribe(capacity);
     }
 
-    /** Queues a frame of shared target state for a peer. Returns false for a non-member or a full queue. */
-    public boolean sendFacts(NodeId peer, byte[] frame) {
-        return addressOf(peer)
-                .map(there -> links.send(DialTarget.node(peer, there), LinkKind.FACTS, frame))
-                .orElse(false);
+    /** Queues a frame for a peer. Returns false for a non-member or a full queue. */
+    boolean send(NodeId peer, LinkKind kind, byte[] frame) {
+        Optional<PeerAddress> destination = roster.address(peer);
+        return destination.isPresent() && links.send(DialTarget.node(peer, destination.get()), kind, frame);
     }
 
     /** Sets the handler for peers' target states. It must throw IllegalArgumentException for a malformed frame. */
@@ -220,11 +210,7 @@ public final class Membership implements AutoCloseable {
 
     /** Changes the keys and security settings of all links. Queued frames are kept if their peer is still allowed. */
     public void use(Keyring keyring, Cluster settings) {
-        links.use(security(keyring, settings));
-    }
-
-    private static LinkSecurity security(Keyring keyring, Cluster settings) {
-        return new LinkSecurity(keyring, settings.requireForwardSecrecy());
+        links.use(new LinkSecurity(keyring, settings.requireForwardSecrecy()));
     }
 
     public Set<NodeId> withoutForwardSecrecy() {
@@ -238,9 +224,9 @@ public final class Membership implements AutoCloseable {
 
     /** Removes a node that died or left from the member list. Returns false if the node is alive or unknown. */
     public boolean forget(NodeId node) {
-        Optional<PeerAddress> gone = peers.forget(node);
+        Optional<PeerAddress> gone = roster.forget(node);
         // Stop expecting a peer at the removed node's address, unless another member now uses that address.
-        gone.filter(own -> !peers.isPresent(own)).ifPresent(search::forget);
+        gone.filter(own -> !roster.isPresent(own)).ifPresent(search::forget);
         gone.ifPresent(own -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), own));
         return gone.isPresent();
     }
@@ -257,15 +243,11 @@ public final class Membership implements AutoCloseable {
         return address;
     }
 
-    Optional<PeerAddress> addressOf(NodeId peer) {
-        return peers.address(peer);
-    }
-
     /** Runs periodic maintenance, and returns the unreachable peers to contact next. Called every second. */
     private List<PeerAddress> missing() {
         changes.expire();
         log.withoutForwardSecrecy(links.withoutForwardSecrecy());
-        return search.next(present().size() > 1, links);
+        return search.next(!peers().isEmpty(), links);
     }
 
     /** Explains why no seed node answers. Empty until this node has been alone for {@code :push-pull-interval-ms}. */
@@ -287,10 +269,7 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /**
-     * Returns the address of an older node that has this node's name. If there is one, this node stays out of the
-     * cluster until it is restarted.
-     */
+    /** Returns the address of an older node with this node's name. This node is then excluded until it restarts. */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
@@ -323,22 +302,19 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /**
-         * Refuses data links from a node whose name already belongs to another live node. Otherwise the new node's data
-         * would overwrite the existing node's data.
-         */
+        /** Refuses data from a node that has another live node's name, as it would overwrite that node's data. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
-            return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());
+            return kind == LinkKind.CONTROL || !roster.isTaken(peer.node(), peer.boot(), peer.address());
         }
 
         @Override
-        public Answer answered(PeerAddress called, Identity answering) {
+        public Answer answered(PeerAddress dialed, Identity answering) {
             if (!answering.node().equals(self)) {
                 names.met(answering);
             }
-            aliases.answered(called, answering.address(), System.nanoTime());
-            return peers.judge(called, answering.node(), answering.address());
+            aliases.answered(dialed, answering.address(), System.nanoTime());
+            return roster.judge(dialed, answering.node(), answering.address());
         }
 
         @Override
@@ -352,7 +328,7 @@ public final class Membership implements AutoCloseable {
             names.met(peer);
             configs.met(peer);
             search.met(peer.address());
-            peers.met(peer.node(), peer.boot(), peer.address());
+            roster.met(peer.node(), peer.boot(), peer.address());
             return true;
         }
     }

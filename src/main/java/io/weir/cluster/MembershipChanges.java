@@ -1,21 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster;
 
+import io.scalecube.cluster.ClusterMessageHandler;
+import io.scalecube.cluster.transport.api.Message;
 import io.weir.cluster.MessageAllowlist.Sighting;
 import io.weir.cluster.link.Links;
-import io.weir.cluster.link.PeerAddress;
 import io.weir.model.Feed;
 import io.weir.model.NodeId;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.BiFunction;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Applies the gossip protocol's events to the member list, and opens or closes the links to the affected nodes. */
-final class MembershipChanges implements Swim.Listener {
+/**
+ * Applies scalecube's events to the member list, and opens or closes the links to the affected nodes. The methods must
+ * not block, because their thread also answers pings.
+ */
+final class MembershipChanges implements ClusterMessageHandler {
 
-    private final Roster peers;
+    private static final Logger LOG = LoggerFactory.getLogger(MembershipChanges.class);
+
+    private final Roster roster;
     private final Supplier<Set<NodeId>> present;
     private final Links links;
     private final FlowLinks flows;
@@ -24,8 +32,8 @@ final class MembershipChanges implements Swim.Listener {
     final Feed<byte[]> gossips = new Feed<>();
 
     /** @param present supplies the ids of all alive or suspected members, including this node */
-    MembershipChanges(Roster peers, Supplier<Set<NodeId>> present, Links links, FlowLinks flows, MembershipLog log) {
-        this.peers = peers;
+    MembershipChanges(Roster roster, Supplier<Set<NodeId>> present, Links links, FlowLinks flows, MembershipLog log) {
+        this.roster = roster;
         this.present = present;
         this.links = links;
         this.flows = flows;
@@ -33,36 +41,42 @@ final class MembershipChanges implements Swim.Listener {
     }
 
     @Override
-    public void added(NodeId node, UUID start, PeerAddress there) {
-        change((all, now) -> all.added(node, start, there, now));
+    public void onMembershipEvent(io.scalecube.cluster.membership.MembershipEvent event) {
+        io.scalecube.cluster.Member member = event.member();
+        try {
+            UUID boot = UUID.fromString(member.id());
+            switch (event.type()) {
+                case ADDED -> {
+                    NodeId node = new NodeId(String.valueOf(member.alias()));
+                    change(now -> roster.added(node, boot, LinkTransport.parse(member.address()), now));
+                }
+                case LEAVING -> change(now -> roster.leaves(boot, now));
+                case REMOVED -> change(now -> roster.removed(boot, now));
+                case UPDATED -> {} // the only metadata is the node's name, which never changes
+            }
+        } catch (IllegalArgumentException malformed) {
+            LOG.warn("cluster: ignoring a member with an invalid name: {}", member);
+        }
     }
 
     @Override
-    public void leaves(UUID start) {
-        change((all, now) -> all.leaves(start, now));
-    }
-
-    @Override
-    public void removed(UUID start) {
-        change((all, now) -> all.removed(start, now));
-    }
-
-    @Override
-    public void gossip(byte[] content) {
-        gossips.tell(content);
+    public void onGossip(Message message) {
+        if (message.data() instanceof byte[] content) {
+            gossips.tell(content);
+        }
     }
 
     void expire() {
-        change(Roster::expire);
+        change(roster::expire);
     }
 
     void seen(Sighting sighting) {
-        change((roster, now) -> roster.seen(sighting, now));
+        change(now -> roster.seen(sighting, now));
     }
 
-    private void change(BiFunction<Roster, Long, List<MembershipEvent>> change) {
-        synchronized (peers) {
-            change.apply(peers, System.nanoTime()).forEach(this::follow);
+    private void change(LongFunction<List<MembershipEvent>> change) {
+        synchronized (roster) {
+            change.apply(System.nanoTime()).forEach(this::follow);
         }
     }
 

@@ -12,7 +12,7 @@ final class MembershipLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(MembershipLog.class);
 
-    private final Set<NodeId> old = ConcurrentHashMap.newKeySet();
+    private final Set<NodeId> warned = ConcurrentHashMap.newKeySet();
     private final Function<NodeId, String> names;
 
     MembershipLog(Function<NodeId, String> names) {
@@ -20,17 +20,14 @@ final class MembershipLog {
     }
 
     void write(MembershipEvent event) {
+        String name = names.apply(event.node());
         switch (event) {
-            case MembershipEvent.Joined joined ->
-                LOG.info("cluster: {} at {} joined", names.apply(joined.node()), joined.address());
-            case MembershipEvent.Restarted again ->
-                LOG.info("cluster: {} at {} restarted", names.apply(again.node()), again.address());
-            case MembershipEvent.Suspected suspected ->
-                LOG.info("cluster: {} does not answer", names.apply(suspected.node()));
-            case MembershipEvent.Recovered recovered ->
-                LOG.info("cluster: {} answers again", names.apply(recovered.node()));
-            case MembershipEvent.Left left -> LOG.info("cluster: {} left", names.apply(left.node()));
-            case MembershipEvent.Died died -> LOG.warn("cluster: {} is dead", names.apply(died.node()));
+            case MembershipEvent.Joined joined -> LOG.info("cluster: {} at {} joined", name, joined.address());
+            case MembershipEvent.Restarted again -> LOG.info("cluster: {} at {} restarted", name, again.address());
+            case MembershipEvent.Suspected _ -> LOG.info("cluster: {} does not answer", name);
+            case MembershipEvent.Recovered _ -> LOG.info("cluster: {} answers again", name);
+            case MembershipEvent.Left _ -> LOG.info("cluster: {} left", name);
+            case MembershipEvent.Died _ -> LOG.warn("cluster: {} is dead", name);
             case MembershipEvent.NameTaken taken ->
                 LOG.warn(
                         "cluster: the node at {} has the same name, {}, as a live member: it cannot join until that member"
@@ -42,7 +39,7 @@ final class MembershipLog {
 
     void withoutForwardSecrecy(Set<NodeId> peers) {
         for (NodeId peer : peers) {
-            if (old.add(peer)) {
+            if (warned.add(peer)) {
                 LOG.warn(
                         "cluster: {} has an older version, whose links have no forward secrecy: upgrade it; when all are"
                                 + " upgraded, :require-forward-secrecy true refuses such versions",

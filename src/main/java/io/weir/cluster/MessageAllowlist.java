@@ -14,8 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * The list of classes that messages between nodes may contain. A message identifies each class by its position in the
@@ -27,63 +25,53 @@ final class MessageAllowlist {
     static final String GOSSIP = "weir/gossip";
 
     private static final String PACKAGE = "io.scalecube.cluster.";
+    private static final Class<?> GOSSIPED = scalecubeClass("gossip.Gossip");
+    private static final Class<?> PING_DATA = scalecubeClass("fdetector.PingData");
+    private static final Class<?> RECORD = scalecubeClass("membership.MembershipRecord");
 
     /** The allowed {@link Externalizable} classes. Do not reorder them, because messages refer to them by position. */
-    private static final List<Class<?>> OWN_FORM = List.of(
+    private static final List<Class<?>> EXTERNALIZABLE = List.of(
             Message.class,
             Member.class,
-            hidden("fdetector.PingData"),
-            hidden("membership.SyncData"),
-            hidden("membership.MembershipRecord"),
-            hidden("gossip.Gossip"),
-            hidden("gossip.GossipRequest"),
-            hidden("metadata.GetMetadataRequest"),
-            hidden("metadata.GetMetadataResponse"));
+            PING_DATA,
+            scalecubeClass("membership.SyncData"),
+            RECORD,
+            GOSSIPED,
+            scalecubeClass("gossip.GossipRequest"),
+            scalecubeClass("metadata.GetMetadataRequest"),
+            scalecubeClass("metadata.GetMetadataResponse"));
 
-    private static final List<Class<?>> ENUMS = List.of(MemberStatus.class, hidden("fdetector.PingData$AckType"));
+    private static final List<Class<?>> ENUMS =
+            List.of(MemberStatus.class, scalecubeClass("fdetector.PingData$AckType"));
 
     /** The class that a message's content must have, by the message's type name (qualifier). */
-    private static final Map<String, Class<?>> CONTENT = Map.of(
-            FailureDetectorImpl.PING,
-            hidden("fdetector.PingData"),
-            FailureDetectorImpl.PING_REQ,
-            hidden("fdetector.PingData"),
-            FailureDetectorImpl.PING_ACK,
-            hidden("fdetector.PingData"),
-            MembershipProtocolImpl.SYNC,
-            hidden("membership.SyncData"),
-            MembershipProtocolImpl.SYNC_ACK,
-            hidden("membership.SyncData"),
-            MembershipProtocolImpl.MEMBERSHIP_GOSSIP,
-            hidden("membership.MembershipRecord"),
-            GossipProtocolImpl.GOSSIP_REQ,
-            hidden("gossip.GossipRequest"),
-            MetadataStoreImpl.GET_METADATA_REQ,
-            hidden("metadata.GetMetadataRequest"),
-            MetadataStoreImpl.GET_METADATA_RESP,
-            hidden("metadata.GetMetadataResponse"),
-            GOSSIP,
-            byte[].class);
+    private static final Map<String, Class<?>> CONTENT = Map.ofEntries(
+            Map.entry(FailureDetectorImpl.PING, PING_DATA),
+            Map.entry(FailureDetectorImpl.PING_REQ, PING_DATA),
+            Map.entry(FailureDetectorImpl.PING_ACK, PING_DATA),
+            Map.entry(MembershipProtocolImpl.SYNC, scalecubeClass("membership.SyncData")),
+            Map.entry(MembershipProtocolImpl.SYNC_ACK, scalecubeClass("membership.SyncData")),
+            Map.entry(MembershipProtocolImpl.MEMBERSHIP_GOSSIP, RECORD),
+            Map.entry(GossipProtocolImpl.GOSSIP_REQ, scalecubeClass("gossip.GossipRequest")),
+            Map.entry(MetadataStoreImpl.GET_METADATA_REQ, scalecubeClass("metadata.GetMetadataRequest")),
+            Map.entry(MetadataStoreImpl.GET_METADATA_RESP, scalecubeClass("metadata.GetMetadataResponse")),
+            Map.entry(GOSSIP, byte[].class));
 
     private static final Set<String> IN_GOSSIP = Set.of(MembershipProtocolImpl.MEMBERSHIP_GOSSIP, GOSSIP);
-    private static final Class<?> GOSSIPED = hidden("gossip.Gossip");
-    private static final Class<?> PING_DATA = hidden("fdetector.PingData");
-    private static final Class<?> RECORD = hidden("membership.MembershipRecord");
     private static final Method MEMBER = getter("member");
     private static final Method STATUS = getter("status");
     private static final Method INCARNATION = getter("incarnation");
 
-    private static final Map<Class<?>, Integer> NUMBERS =
-            IntStream.range(0, OWN_FORM.size()).boxed().collect(Collectors.toMap(OWN_FORM::get, number -> number));
-    private static final List<Constructor<?>> CONSTRUCTORS =
-            OWN_FORM.stream().<Constructor<?>>map(MessageAllowlist::constructor).toList();
+    private static final List<Constructor<?>> CONSTRUCTORS = EXTERNALIZABLE.stream()
+            .<Constructor<?>>map(MessageAllowlist::constructor)
+            .toList();
 
     /** A member's status, as found in a message. A higher incarnation number means a newer status. */
     record Sighting(Member member, MemberStatus status, int incarnation) {}
 
     private MessageAllowlist() {}
 
-    private static Class<?> hidden(String name) {
+    private static Class<?> scalecubeClass(String name) {
         return reflect(name, () -> Class.forName(PACKAGE + name));
     }
 
@@ -122,8 +110,13 @@ final class MessageAllowlist {
                         INCARNATION.invoke(value))));
     }
 
-    static Optional<Integer> number(Object value) {
-        return Optional.ofNullable(NUMBERS.get(value.getClass()));
+    /** Returns the position of the value's class in the list of allowed enums or of allowed classes. */
+    static int number(Object value) {
+        int number = (value instanceof Enum ? ENUMS : EXTERNALIZABLE).indexOf(value.getClass());
+        if (number < 0) {
+            throw new IllegalArgumentException(value.getClass() + " is not on the allowlist");
+        }
+        return number;
     }
 
     /** Creates an empty instance of the allowed class at index {@code number}. Deserialization then fills it. */
@@ -131,12 +124,8 @@ final class MessageAllowlist {
         if (number < 0 || number >= CONSTRUCTORS.size()) {
             throw new IllegalArgumentException("no class has the number " + number);
         }
-        return reflect(OWN_FORM.get(number), () ->
+        return reflect(EXTERNALIZABLE.get(number), () ->
                 (Externalizable) CONSTRUCTORS.get(number).newInstance());
-    }
-
-    static Optional<Integer> constantNumber(Object value) {
-        return Optional.of(ENUMS.indexOf(value.getClass())).filter(number -> number >= 0);
     }
 
     static Object constant(int number, int ordinal) {
@@ -155,22 +144,14 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && nth >= 2;
     }
 
-    /**
-     * Whether every int in a serialized {@code type} is the size of a collection. {@link AllowlistInput} rejects a size
-     * that exceeds the number of bytes left in the message.
-     */
+    /** Whether every int in a serialized {@code type} is the size of a collection. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }
 
     /**
-     * Rejects an invalid message, which would crash a thread of the membership library (scalecube). The message's type
-     * is in {@code message.qualifier()}. There are two rules:
-     *
-     * <ul>
-     *   <li>The content must have the Java class that belongs to the type.
-     *   <li>A type in {@link #IN_GOSSIP} must arrive inside a gossip message. No other type may arrive that way.
-     * </ul>
+     * Rejects a message that would crash one of scalecube's threads. The content must have the class that belongs to
+     * the qualifier. Exactly the qualifiers in {@link #IN_GOSSIP} must arrive inside a gossip message.
      */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());

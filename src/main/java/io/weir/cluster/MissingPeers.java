@@ -11,10 +11,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/**
- * The addresses at which this node looks for peers: the seeds, and the addresses of former peers. The addresses are
- * retried indefinitely, in round-robin order.
- */
+/** The addresses of the seeds and of former peers, which are retried indefinitely in round-robin order. */
 final class MissingPeers {
 
     /** How many addresses are tried at once. The limit prevents a flood of attempts if a hundred peers are dead. */
@@ -51,10 +48,7 @@ final class MissingPeers {
         return Stream.concat(seeds().stream(), met.stream()).toList();
     }
 
-    /**
-     * Stops expecting a removed peer at its addresses. If one of them is a seed, this node keeps trying to connect to
-     * it, because a new node may get that address.
-     */
+    /** Stops expecting a removed peer. A seed is still dialed, because a new node may get its address. */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
@@ -67,7 +61,6 @@ final class MissingPeers {
 
     synchronized void met(PeerAddress address) {
         if (!address.equals(self) && !seeds.contains(address)) {
-            met.remove(address);
             met.addLast(address);
             if (met.size() > REMEMBERED) {
                 met.removeFirst();

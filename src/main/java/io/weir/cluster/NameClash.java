@@ -14,10 +14,7 @@ final class NameClash {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameClash.class);
 
-    /**
-     * If two nodes have the same name, the older one stays. Ages that differ by less than this count as equal, because
-     * network delay distorts the age that a peer reports. On a tie, the node with the lower boot id stays.
-     */
+    /** Ages within this margin count as equal, because network delay distorts them. The lower boot id then wins. */
     private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
 
     /** Rate-limits the warning about a duplicate name, because the duplicate node reconnects every second. */

@@ -21,11 +21,15 @@ public final class NodeIdFile {
      */
     public static NodeId of(Path file) {
         try {
-            return read(file);
-        } catch (NoSuchFileException first) {
-            return make(file);
+            return new NodeId(readOrCreate(file).strip());
+        } catch (IllegalArgumentException e) {
+            throw new IllegalStateException(
+                    file + " does not contain a valid node id: write one, or remove the file to generate one", e);
         } catch (IOException e) {
-            throw unreadable(file, e);
+            throw new IllegalStateException(
+                    "cannot save this node's name in " + file + " (" + e.getMessage()
+                            + "): write a :node-id, or let this user write there",
+                    e);
         }
     }
 
@@ -34,29 +38,12 @@ public final class NodeIdFile {
         return node.name().matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
     }
 
-    private static NodeId read(Path file) throws IOException {
-        String text = OwnFiles.read(file, MAX_BYTES).strip();
+    private static String readOrCreate(Path file) throws IOException {
         try {
-            return new NodeId(text);
-        } catch (IllegalArgumentException e) {
-            throw new IllegalStateException(
-                    file + " does not contain a valid node id: write one, or remove the file to generate one", e);
-        }
-    }
-
-    private static NodeId make(Path file) {
-        try {
+            return OwnFiles.read(file, MAX_BYTES);
+        } catch (NoSuchFileException missing) {
             OwnFiles.create(file, UUID.randomUUID() + "\n", OwnFiles.FOR_ALL);
-            return read(file);
-        } catch (IOException e) {
-            throw unreadable(file, e);
+            return OwnFiles.read(file, MAX_BYTES);
         }
-    }
-
-    private static IllegalStateException unreadable(Path file, IOException e) {
-        return new IllegalStateException(
-                "cannot save this node's name in " + file + " (" + e.getMessage()
-                        + "): write a :node-id, or let this user write there",
-                e);
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster;
 
-import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
 import java.time.Duration;
@@ -20,9 +19,8 @@ final class PeerSearch {
     private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);
 
     /**
-     * How long to wait for an expected peer to join. The wait needs a limit, because an open port does not prove that a
-     * peer will join. The port may belong to a stopped process or to another program. It may also belong to a node that
-     * cannot join because its name is already in use.
+     * How long to wait for an expected peer to join. An open port does not prove that a peer will join: the port may
+     * belong to a stopped process, to another program, or to a node whose name is already in use.
      */
     static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
 
@@ -44,12 +42,12 @@ final class PeerSearch {
     /** Records the address of a peer that has completed a handshake. */
     void met(PeerAddress peer) {
         missing.met(peer);
-        missing.expect(there -> aliases.lastOwner(there).equals(peer));
+        missing.expect(address -> aliases.lastOwner(address).equals(peer));
     }
 
     /** Forgets the address of a removed peer, and all aliases of that address. */
     void forget(PeerAddress peer) {
-        missing.forget(there -> aliases.lastOwner(there).equals(peer));
+        missing.forget(address -> aliases.lastOwner(address).equals(peer));
     }
 
     /** Logs a warning if this node has had no peers for too long, and returns the next addresses to contact. */
@@ -57,48 +55,42 @@ final class PeerSearch {
         IsolationAlarm.Change change =
                 isolation.update(!hasPeers && !missing.seeds().isEmpty(), System.nanoTime());
         if (change == IsolationAlarm.Change.ALONE) {
-            alone(links).ifPresent(why -> LOG.warn("cluster: {}", why));
+            alone(links).ifPresent(message -> LOG.warn("cluster: {}", message));
         } else if (change == IsolationAlarm.Change.OVER && hasPeers) {
             LOG.info("cluster: this node is not alone any more");
         }
         joining(links); // called only for its side effect: it starts and resets the join timeouts
-        return missing.next(there -> aliases.leadsToMember(there, System.nanoTime()));
+        return missing.next(address -> aliases.leadsToMember(address, System.nanoTime()));
     }
 
     List<PeerAddress> joining(Links links) {
-        return joining(there -> links.isUnavailable(there, LinkKind.CONTROL), System.nanoTime());
+        return joining(links::isUnavailable, System.nanoTime());
     }
 
-    /**
-     * Returns the addresses of expected peers that may be about to join. If a peer has answered before, the result has
-     * the address that the peer advertised. That address can differ from the seed address that this node dialed.
-     */
+    /** Returns the expected peers that may be about to join, by their advertised addresses if those are known. */
     List<PeerAddress> joining(Predicate<PeerAddress> isUnavailable, long now) {
         List<PeerAddress> candidates = missing.expected().stream()
                 .filter(isUnavailable.negate())
                 .map(aliases::lastOwner)
                 .distinct()
-                .filter(there -> !aliases.leadsToMember(there, now))
+                .filter(address -> !aliases.leadsToMember(address, now))
                 .toList();
         joiningSince.keySet().retainAll(candidates);
         return candidates.stream()
-                .filter(there -> now - joiningSince.computeIfAbsent(there, _ -> now) < JOIN_TIMEOUT.toNanos())
+                .filter(address -> now - joiningSince.computeIfAbsent(address, _ -> now) < JOIN_TIMEOUT.toNanos())
                 .toList();
     }
 
     Optional<String> alone(Links links) {
-        return Optional.of(missing.seeds().stream()
-                        .map(seed -> seed + " ("
-                                + links.failure(seed, LinkKind.CONTROL).orElse("no answer") + ")")
-                        .collect(Collectors.joining(", ")))
-                .filter(seeds -> isolation.isRaised() && !seeds.isEmpty())
-                .map(seeds -> "no seed answers: " + seeds + "; this node is alone until one does");
+        String seeds = missing.seeds().stream()
+                .map(seed -> seed + " (" + links.failure(seed).orElse("no answer") + ")")
+                .collect(Collectors.joining(", "));
+        return isolation.isRaised() && !seeds.isEmpty()
+                ? Optional.of("no seed answers: " + seeds + "; this node is alone until one does")
+                : Optional.empty();
     }
 
-    /**
-     * Raises an alarm when this node has had no peers for too long. The alarm is delayed, because nodes that start together
-     * need a moment to find each other. It is raised only once for each period without peers.
-     */
+    /** Raised once per period without peers. It is delayed, as nodes that start together need a moment to meet. */
     static final class IsolationAlarm {
 
         enum Change {
@@ -114,8 +106,8 @@ final class PeerSearch {
         private volatile boolean raised;
 
         /** Creates the alarm. {@code now} is in nanoseconds of a monotonic clock. */
-        IsolationAlarm(Duration delayNanos, long now) {
-            this.delayNanos = delayNanos.toNanos();
+        IsolationAlarm(Duration delay, long now) {
+            this.delayNanos = delay.toNanos();
             this.since = now;
         }
 

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the membership state of each peer by node name. Only one process at a time may use a name.
@@ -102,72 +103,68 @@ final class Roster {
 
     List<MembershipEvent> leaves(UUID boot, long now) {
         waiting.remove(boot);
-        return ends(boot, State.LEFT, now);
+        return depart(boot, State.LEFT, now);
     }
 
     List<MembershipEvent> removed(UUID boot, long now) {
         waiting.remove(boot);
-        Optional<Instance> hasSuccessor = holder(boot).filter(start -> start.state.isPresent() && start.hasSuccessor);
-        hasSuccessor.ifPresent(start -> start.removed = Optional.of(now));
-        return hasSuccessor.isPresent() ? List.of() : ends(boot, State.DEAD, now);
+        Instance peer = present(boot);
+        if (peer != null && peer.hasSuccessor) {
+            peer.removed = Optional.of(now);
+            return List.of();
+        }
+        return depart(boot, State.DEAD, now);
     }
 
     /** Records a completed handshake, on an incoming or outgoing connection. */
     synchronized void met(NodeId node, UUID boot, PeerAddress address) {
         Optional.ofNullable(holders.get(node))
-                .filter(start -> start.address.equals(address))
-                .ifPresent(start -> start.hasSuccessor = !start.boot.equals(boot));
+                .filter(peer -> peer.address.equals(address))
+                .ifPresent(peer -> peer.hasSuccessor = !peer.boot.equals(boot));
     }
 
     /** Declares a node dead if it has restarted but its new process has not joined in time. Call this periodically. */
     List<MembershipEvent> expire(long now) {
         List<MembershipEvent> events = new ArrayList<>();
-        for (Instance start : List.copyOf(holders.values())) {
-            if (start.state.isPresent()
-                    && start.removed
-                            .filter(at -> now - at > REJOIN_TIMEOUT_NANOS)
-                            .isPresent()) {
-                events.addAll(ends(start.boot, State.DEAD, now));
+        for (Instance peer : List.copyOf(holders.values())) {
+            if (peer.state.isPresent() && now - peer.removed.orElse(now) > REJOIN_TIMEOUT_NANOS) {
+                events.addAll(depart(peer.boot, State.DEAD, now));
             }
         }
         return events;
     }
 
-    private List<MembershipEvent> ends(UUID boot, State end, long now) {
+    private List<MembershipEvent> depart(UUID boot, State end, long now) {
         List<MembershipEvent> events = new ArrayList<>();
-        holder(boot).filter(start -> start.state.isPresent()).ifPresent(start -> {
-            start.become(end, now);
-            events.add(end == State.LEFT ? new Left(start.node) : new Died(start.node, start.boot, start.address));
-            firstWaiting(start.node).ifPresent(next -> {
-                waiting.remove(next.boot);
-                holders.put(next.node, next);
-                next.since = now;
-                events.add(new Joined(next.node, next.boot, next.address));
-            });
-        });
+        Instance peer = present(boot);
+        if (peer != null) {
+            peer.become(end, now);
+            events.add(end == State.LEFT ? new Left(peer.node) : new Died(peer.node, peer.boot, peer.address));
+            for (Instance next : waiting.values()) {
+                if (next.node.equals(peer.node)) {
+                    waiting.remove(next.boot);
+                    events.addAll(added(next.node, next.boot, next.address, now));
+                    break;
+                }
+            }
+        }
         forgetOldest();
         return events;
     }
 
-    private Optional<Instance> firstWaiting(NodeId node) {
-        return waiting.values().stream()
-                .filter(start -> start.node.equals(node))
-                .findFirst();
-    }
-
     /** Removes a node that has died or left, and returns its address. Returns empty for a live or unknown node. */
     synchronized Optional<PeerAddress> forget(NodeId node) {
-        Optional<Instance> gone = Optional.ofNullable(holders.get(node)).filter(start -> !start.state.isPresent());
+        Optional<Instance> gone = Optional.ofNullable(holders.get(node)).filter(peer -> !peer.state.isPresent());
         gone.ifPresent(_ -> holders.remove(node));
-        return gone.map(start -> start.address);
+        return gone.map(peer -> peer.address);
     }
 
     private void forgetOldest() {
         List<Instance> gone = holders.values().stream()
-                .filter(start -> !start.state.isPresent())
-                .sorted(Comparator.comparingLong(start -> start.since))
+                .filter(peer -> !peer.state.isPresent())
+                .sorted(Comparator.comparingLong(peer -> peer.since))
                 .toList();
-        gone.stream().limit(Math.max(0, gone.size() - GONE)).forEach(start -> holders.remove(start.node));
+        gone.stream().limit(Math.max(0, gone.size() - GONE)).forEach(peer -> holders.remove(peer.node));
     }
 
     /** Marks a member as alive or suspected. The status comes from a message of the SWIM library (scalecube). */
@@ -185,85 +182,68 @@ final class Roster {
         };
     }
 
-    /**
-     * Marks a live member as suspected. In the SWIM protocol, a member refutes a suspicion by incrementing its
-     * incarnation number. So a suspicion with an older incarnation number is ignored.
-     */
+    /** Ignores a suspicion with an old incarnation number: a member refutes suspicions by incrementing that number. */
     List<MembershipEvent> suspect(UUID boot, int incarnation, long now) {
-        return holder(boot)
-                .filter(start -> start.state == State.ALIVE && incarnation >= start.incarnation)
-                .<List<MembershipEvent>>map(start -> {
-                    start.incarnation = incarnation;
-                    start.become(State.SUSPECT, now);
-                    return List.of(new Suspected(start.node));
-                })
-                .orElse(List.of());
+        Instance peer = present(boot);
+        if (peer == null || peer.state != State.ALIVE || incarnation < peer.incarnation) {
+            return List.of();
+        }
+        peer.incarnation = incarnation;
+        peer.become(State.SUSPECT, now);
+        return List.of(new Suspected(peer.node));
     }
 
     List<MembershipEvent> alive(UUID boot, int incarnation, long now) {
-        Optional<Instance> later =
-                holder(boot).filter(start -> start.state.isPresent() && incarnation > start.incarnation);
-        return later.<List<MembershipEvent>>map(start -> {
-                    start.incarnation = incarnation;
-                    if (start.state == State.ALIVE) {
-                        return List.of();
-                    }
-                    start.become(State.ALIVE, now);
-                    return List.of(new Recovered(start.node));
-                })
-                .orElse(List.of());
+        Instance peer = present(boot);
+        if (peer != null && incarnation > peer.incarnation) {
+            peer.incarnation = incarnation;
+            if (peer.state == State.SUSPECT) {
+                peer.become(State.ALIVE, now);
+                return List.of(new Recovered(peer.node));
+            }
+        }
+        return List.of();
     }
 
-    private Optional<Instance> holder(UUID boot) {
+    private @Nullable Instance present(UUID boot) {
         return holders.values().stream()
-                .filter(start -> start.boot.equals(boot))
-                .findFirst();
+                .filter(peer -> peer.boot.equals(boot) && peer.state.isPresent())
+                .findFirst()
+                .orElse(null);
     }
 
     synchronized Optional<PeerAddress> address(NodeId node) {
-        return Optional.ofNullable(holders.get(node))
-                .filter(start -> start.state.isPresent())
-                .map(start -> start.address);
+        Instance peer = holders.get(node);
+        return peer != null && peer.state.isPresent() ? Optional.of(peer.address) : Optional.empty();
     }
 
     /** Whether a live node at another address already uses this name. A restart at the same address is allowed. */
     synchronized boolean isTaken(NodeId node, UUID boot, PeerAddress address) {
-        return Optional.ofNullable(holders.get(node))
-                .filter(start -> start.state.isPresent() && !start.boot.equals(boot) && !start.address.equals(address))
-                .isPresent();
+        Instance peer = holders.get(node);
+        return peer != null && peer.state.isPresent() && !peer.boot.equals(boot) && !peer.address.equals(address);
     }
 
-    /**
-     * Decides whether to keep an outgoing connection to the address {@code called}. It is closed in two cases:
-     *
-     * <ul>
-     * <li>The address belongs to member A, but node B answered.
-     * <li>A known member answered, but the address is not its own (a VIP, for example). Members are contacted only at
-     * their own addresses.
-     * </ul>
-     *
-     * @param own the address that the answering node advertises
-     */
-    synchronized Answer judge(PeerAddress called, NodeId node, PeerAddress own) {
+    /** Decides whether to keep an outgoing connection on which {@code node} has answered. See {@link Answer}. */
+    synchronized Answer judge(PeerAddress dialed, NodeId node, PeerAddress advertised) {
         Optional<PeerAddress> known = address(node);
-        if (own.equals(called) || known.equals(Optional.of(called))) {
+        if (advertised.equals(dialed) || known.equals(Optional.of(dialed))) {
             return Answer.WANTED;
         }
-        if (isPresent(called)) {
+        if (isPresent(dialed)) {
             return Answer.WRONG_NODE;
         }
-        return known.equals(Optional.of(own)) ? Answer.MEMBER_ELSEWHERE : Answer.WANTED;
+        return known.equals(Optional.of(advertised)) ? Answer.MEMBER_ELSEWHERE : Answer.WANTED;
     }
 
     synchronized boolean isPresent(PeerAddress address) {
-        return holders.values().stream().anyMatch(start -> start.state.isPresent() && start.address.equals(address))
-                || waiting.values().stream().anyMatch(start -> start.address.equals(address));
+        return holders.values().stream().anyMatch(peer -> peer.state.isPresent() && peer.address.equals(address))
+                || waiting.values().stream().anyMatch(peer -> peer.address.equals(address));
     }
 
     synchronized List<Member> view(long now) {
         return holders.values().stream()
-                .map(start -> new Member(
-                        start.node, start.boot, start.address, start.state, Duration.ofNanos(now - start.since)))
+                .map(peer ->
+                        new Member(peer.node, peer.boot, peer.address, peer.state, Duration.ofNanos(now - peer.since)))
                 .toList();
     }
 }

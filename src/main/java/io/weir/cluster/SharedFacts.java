@@ -6,6 +6,7 @@ import io.weir.cluster.facts.FactExchange;
 import io.weir.cluster.facts.FactKey;
 import io.weir.cluster.facts.FactNetwork;
 import io.weir.cluster.facts.LocalChecks;
+import io.weir.cluster.link.LinkKind;
 import io.weir.engine.Conditions;
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
@@ -57,7 +58,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     private volatile Supplier<Conditions> conditions = () -> Conditions.NONE;
     private volatile LongSupplier lostGossip = () -> 0;
     private long lostEvents;
-    private List<ProxyStatus> seen = List.of();
+    private List<ProxyStatus> configuredProxies = List.of();
 
     public SharedFacts(NodeId self, Cluster settings) {
         this.exchange = new FactExchange(
@@ -78,7 +79,9 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
         @Override
         public boolean send(NodeId peer, byte[] frame) {
-            return membership.map(peers -> peers.sendFacts(peer, frame)).orElse(false);
+            return membership
+                    .map(peers -> peers.send(peer, LinkKind.FACTS, frame))
+                    .orElse(false);
         }
     }
 
@@ -90,7 +93,6 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.restore(stored, restored, draining, readClock()));
     }
 
-    /** Returns the shared target state that must be saved across a restart. */
     public Map<FactKey, SharedFact> lasting() {
         return locked(exchange::lasting);
     }
@@ -109,15 +111,11 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return new ClockReading(System.nanoTime() / 1_000_000, System.currentTimeMillis());
     }
 
-    /**
-     * Starts exchanging target state with the peers, and passing the received state to the engine.
-     *
-     * @param own this node's health checks
-     */
-    public SharedFacts start(Membership peers, Engine node, LocalChecks own) {
+    /** Starts exchanging target state with the peers, and passing the received state to the engine. */
+    public SharedFacts start(Membership peers, Engine node, LocalChecks localChecks) {
         engine = node::report;
         conditions = () -> node.state().shareableConditions();
-        checks = own;
+        checks = localChecks;
         membership = Optional.of(peers);
         runLocked(() -> exchange.start(readClock()));
         configure(node.snapshot());
@@ -173,22 +171,21 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         snapshot.settings()
                 .map(settings -> settings.control().drains().checkInterval())
                 .ifPresent(interval -> runLocked(() -> exchange.drains().drainCountInterval(interval)));
-        if (snapshot.settings().isEmpty() || snapshot.hasProxiesOf(seen)) {
+        if (snapshot.settings().isEmpty() || snapshot.hasProxiesOf(configuredProxies)) {
             return;
         }
-        seen = snapshot.proxies();
+        configuredProxies = snapshot.proxies();
         Set<ProxyTarget> targets =
-                seen.stream().flatMap(ProxyStatus::proxyTargets).collect(Collectors.toSet());
+                configuredProxies.stream().flatMap(ProxyStatus::proxyTargets).collect(Collectors.toSet());
         runLocked(() -> exchange.configured(targets, readClock()));
     }
 
     /** Runs a step under the lock. Exceptions are logged, so that they do not end the caller's loop. */
     private void runLocked(Runnable step) {
         try {
-            locked(() -> {
+            synchronized (exchange) {
                 step.run();
-                return true;
-            });
+            }
         } catch (RuntimeException broken) {
             LOG.error("internal error in the exchange of facts; continuing", broken);
         }
@@ -215,22 +212,12 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.drains().counted(remaining));
     }
 
-    /**
-     * Sends an operator's decision about a target to all nodes, where it overrides the current state.
-     *
-     * <p>Nothing is sent in two cases. First, sharing is turned off for this kind of state. Second, the target is not
-     * configured on this node and the storage for unconfigured targets is full.
-     *
-     * @return whether the decision was sent
-     */
+    /** See {@link FactExchange#broadcast}. */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /**
-     * Sets the test for whether an absent peer has unclaimed flows: flows that no other node has taken over yet. Drains
-     * keep waiting for such a peer.
-     */
+    /** Sets the test for whether an absent peer has flows that no node has taken over. Drains wait for such a peer. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }
@@ -240,7 +227,6 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.checks(all, readClock()));
     }
 
-    /** Changes which kinds of target state (health, circuits, drains) are shared with the peers. */
     public void share(Sync sync) {
         runLocked(() -> exchange.share(sync, conditions, readClock()));
     }
@@ -250,7 +236,6 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.exchangeWithAll(readClock()));
     }
 
-    /** Whether the initial synchronization of target state with the peers has finished. */
     public boolean isReady() {
         return locked(exchange::isReady);
     }

@@ -14,9 +14,10 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.UUID;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,23 +52,12 @@ final class Swim implements AutoCloseable {
     private final Duration leaveTimeout;
     private volatile boolean ready;
 
-    /** Receives scalecube's events. The methods must not block, because their thread also answers pings. */
-    interface Listener {
-        void added(NodeId node, UUID boot, PeerAddress address);
-
-        void leaves(UUID boot);
-
-        void removed(UUID boot);
-
-        void gossip(byte[] content);
-    }
-
-    Swim(ClusterConfig config, Gossip gossip, Listener listener) {
+    Swim(ClusterConfig config, Gossip gossip, ClusterMessageHandler handler) {
         // Duration.multipliedBy would initialize BigDecimal, which delays the start by about 25 ms.
         this.leaveTimeout = Duration.ofMillis(gossip.interval().toMillis() * LEAVE_ROUNDS);
         this.cluster = new ClusterImpl(config).handler(_ -> {
             ready = true;
-            return new Handler(listener);
+            return handler;
         });
     }
 
@@ -79,8 +69,9 @@ final class Swim implements AutoCloseable {
             Detection detection,
             LinkTransport transport,
             AllowlistCodec codec) {
-        String[] asked = Stream.concat(seeds.stream().map(PeerAddress::toString), Stream.of(LinkTransport.MISSING))
-                .toArray(String[]::new);
+        List<String> seedAddresses = new ArrayList<>();
+        seeds.forEach(seed -> seedAddresses.add(seed.toString()));
+        seedAddresses.add(LinkTransport.MISSING);
         return ClusterConfig.defaultConfig()
                 .memberId(boot.toString())
                 .memberAlias(node.name())
@@ -93,7 +84,7 @@ final class Swim implements AutoCloseable {
                         .pingReqMembers(detection.indirectPings()))
                 .gossip(options ->
                         options.gossipInterval(gossip.interval().toMillis()).gossipFanout(gossip.fanout()))
-                .membership(options -> options.seedMembers(asked)
+                .membership(options -> options.seedMembers(seedAddresses)
                         .syncInterval(SYNC_MILLIS)
                         .syncTimeout(SYNC_MILLIS)
                         .suspicionMult(detection.suspicionMultiplier()));
@@ -108,15 +99,10 @@ final class Swim implements AutoCloseable {
         try {
             InetAddress.getLocalHost();
         } catch (UnknownHostException e) {
+            String name = NodeNames.ofThisHost().map(host -> ", " + host + ",").orElse("");
             throw new IllegalStateException(
-                    "this host's own name" + ownName() + " has no address, which a cluster needs: add it to /etc/hosts",
-                    e);
+                    "this host's own name" + name + " has no address, which a cluster needs: add it to /etc/hosts", e);
         }
-    }
-
-    /** Returns this host's name for use inside a sentence, such as ", lb-1,". Returns "" if the name is unknown. */
-    private static String ownName() {
-        return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }
 
     /** Contacts the seed nodes, and waits up to a second for their answers. */
@@ -128,10 +114,9 @@ final class Swim implements AutoCloseable {
         if (!ready) {
             return; // gossip is dropped until scalecube has started
         }
-        cluster.spreadGossip(Message.withData(content)
-                        .qualifier(MessageAllowlist.GOSSIP)
-                        .build())
-                .subscribe(_ -> {}, failed -> LOG.debug("cluster: cannot send gossip", failed));
+        Message message =
+                Message.withData(content).qualifier(MessageAllowlist.GOSSIP).build();
+        cluster.spreadGossip(message).subscribe(_ -> {}, failed -> LOG.debug("cluster: cannot send gossip", failed));
     }
 
     /** Tells the peers that this node is leaving the cluster, and shuts scalecube down. */
@@ -156,37 +141,6 @@ final class Swim implements AutoCloseable {
         @Override
         public ByteBuffer serialize(Object metadata) {
             return ByteBuffer.wrap(String.valueOf(metadata).getBytes(StandardCharsets.US_ASCII));
-        }
-    }
-
-    private record Handler(Listener listener) implements ClusterMessageHandler {
-        @Override
-        public void onGossip(Message message) {
-            if (message.data() instanceof byte[] content) {
-                listener.gossip(content);
-            }
-        }
-
-        @Override
-        public void onMembershipEvent(io.scalecube.cluster.membership.MembershipEvent event) {
-            io.scalecube.cluster.Member member = event.member();
-            try {
-                UUID boot = UUID.fromString(member.id());
-                switch (event.type()) {
-                    case ADDED ->
-                        listener.added(
-                                new NodeId(String.valueOf(member.alias())),
-                                boot,
-                                LinkTransport.parse(member.address()));
-                    case LEAVING -> listener.leaves(boot);
-                    case REMOVED -> listener.removed(boot);
-                    case UPDATED -> {
-                        // Ignore metadata updates: the only metadata is the node's name, which never changes.
-                    }
-                }
-            } catch (IllegalArgumentException malformed) {
-                LOG.warn("cluster: ignoring a member with an invalid name: {}", member);
-            }
         }
     }
 }

@@ -139,7 +139,7 @@ class MembershipTest {
                     () -> fabric.node(1).present().equals(expected)
                             && fabric.node(2).present().equals(expected));
             Await.until("facts reach it", () -> {
-                fabric.node(1).sendFacts(Fabric.name(3), new byte[] {7});
+                fabric.node(1).send(Fabric.name(3), LinkKind.FACTS, new byte[] {7});
                 return heard.contains("lb-1 7");
             });
         }
@@ -155,9 +155,9 @@ class MembershipTest {
             }
             Await.until("all have joined", () -> fabric.agree(1, 2, 3));
             fabric.redirect(2, 3);
-            fabric.node(1).sendFacts(Fabric.name(2), new byte[] {7});
+            fabric.node(1).send(Fabric.name(2), LinkKind.FACTS, new byte[] {7});
             Await.until("it is counted", () -> fabric.node(1).refused(LinkRefusal.WRONG_NODE) > 0);
-            fabric.node(1).sendFacts(Fabric.name(3), new byte[] {8});
+            fabric.node(1).send(Fabric.name(3), LinkKind.FACTS, new byte[] {8});
             Await.until("the other one gets what is for it", () -> heard.contains("3 8"));
             assertThat(heard).containsExactly("3 8");
             assertThat(fabric.node(3).refused(LinkRefusal.TRUNCATED))
@@ -265,7 +265,7 @@ class MembershipTest {
                 clone.start();
                 clone.send(DialTarget.at(there), LinkKind.FACTS, new byte[] {1});
                 Await.until("it is counted", () -> second.refused(LinkRefusal.UNWANTED) > 0);
-                fabric.node(1).sendFacts(Fabric.name(2), new byte[] {2});
+                fabric.node(1).send(Fabric.name(2), LinkKind.FACTS, new byte[] {2});
                 Await.until("the member is heard", () -> heard.contains((byte) 2));
                 assertThat(heard).doesNotContain((byte) 1);
 
@@ -298,9 +298,12 @@ class MembershipTest {
                 fabric.node(1).gossip(ByteBuffer.allocate(4).putInt(i).array());
                 wanted.addAll(List.of("2 gossip " + i, "3 gossip " + i));
             }
-            assertThat(fabric.node(1).sendFacts(Fabric.name(2), new byte[] {7})).isTrue();
-            assertThat(fabric.node(1).sendFacts(Fabric.name(3), new byte[] {8})).isTrue();
-            assertThat(fabric.node(1).sendFacts(Fabric.name(4), new byte[] {9})).isFalse();
+            assertThat(fabric.node(1).send(Fabric.name(2), LinkKind.FACTS, new byte[] {7}))
+                    .isTrue();
+            assertThat(fabric.node(1).send(Fabric.name(3), LinkKind.FACTS, new byte[] {8}))
+                    .isTrue();
+            assertThat(fabric.node(1).send(Fabric.name(4), LinkKind.FACTS, new byte[] {9}))
+                    .isFalse();
             measured("all is heard", () -> heard.containsAll(wanted));
             assertThat(heard).isEqualTo(wanted);
         }

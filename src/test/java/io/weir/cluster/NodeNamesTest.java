@@ -28,14 +28,8 @@ class NodeNamesTest {
                 new UUID(0, 1),
                 new PeerAddress("192.0.2.1", 7946),
                 Duration.ZERO,
-                true,
                 Optional.of(host),
-                true,
-                true,
-                Identity.Standing.UNKNOWN,
-                true,
-                true,
-                true));
+                Identity.Standing.UNKNOWN));
     }
 
     @Test

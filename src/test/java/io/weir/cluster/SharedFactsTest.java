@@ -3,6 +3,7 @@ package io.weir.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cluster.facts.LocalChecks;
+import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.CircuitAction;
@@ -267,13 +268,15 @@ class SharedFactsTest {
     @Test
     void a_malformed_frame_is_refused_and_a_frame_of_another_version_is_ignored() {
         NodeId peer = fabric.node(2).self();
-        assertThat(fabric.node(1).sendFacts(peer, new byte[] {1, 9, 9})).isTrue();
+        assertThat(fabric.node(1).send(peer, LinkKind.FACTS, new byte[] {1, 9, 9}))
+                .isTrue();
         Await.until(
                 "the other version was counted",
                 () -> nodes.get(1).facts.counts().otherVersion() == 1);
         assertThat(fabric.node(2).refused(LinkRefusal.MALFORMED)).isZero();
 
-        assertThat(fabric.node(1).sendFacts(peer, new byte[] {2, 99})).isTrue();
+        assertThat(fabric.node(1).send(peer, LinkKind.FACTS, new byte[] {2, 99}))
+                .isTrue();
         Await.until("the malformed one was counted", () -> fabric.node(2).refused(LinkRefusal.MALFORMED) == 1);
         assertThat(nodes.get(1).facts.counts().malformed()).isEqualTo(1);
     }

@@ -10,43 +10,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A connection that a peer has opened to this node. Received frames are passed to the {@link LinkHandler}. */
-final class AcceptedConnection {
+record AcceptedConnection(SocketChannel channel, Session session, LinkContext context, CountDownLatch ended) {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptedConnection.class);
     private static final long LAST_FRAME_SECONDS = 10;
 
-    private final SocketChannel channel;
-    private final Session session;
-    private final LinkHandler handler;
-    private final LinkRefusals refusals;
-    private final CountDownLatch ended = new CountDownLatch(1);
-
-    AcceptedConnection(SocketChannel channel, Session session, LinkHandler handler, LinkRefusals refusals) {
-        this.channel = channel;
-        this.session = session;
-        this.handler = handler;
-        this.refusals = refusals;
-    }
-
-    Session session() {
-        return session;
+    AcceptedConnection(SocketChannel channel, Session session, LinkContext context) {
+        this(channel, session, context, new CountDownLatch(1));
     }
 
     void serve() {
         try {
-            Optional<EncryptedFrame> frame =
-                    session.reader().next(session.kind().frameBytes());
-            while (frame.isPresent()) {
-                take(frame.get());
-                frame = session.reader().next(session.kind().frameBytes());
+            int limit = session.kind().frameBytes();
+            Optional<EncryptedFrame> frame;
+            while ((frame = session.reader().next(limit)).isPresent()) {
+                handle(frame.get());
             }
         } catch (RefusedLinkException refused) {
-            refusals.add(refused.refusal(), name());
+            context.refusals().add(refused.refusal(), name());
         } catch (IOException broken) {
             LOG.debug("cluster: the {} link of {} broke: {}", session.kind(), name(), broken.getMessage());
         } catch (IllegalArgumentException malformed) {
             LOG.debug("cluster: a frame from {} is malformed", name(), malformed);
-            refusals.add(LinkRefusal.MALFORMED, name());
+            context.refusals().add(LinkRefusal.MALFORMED, name());
         } catch (RuntimeException bug) {
             LOG.error("cluster: failed to handle a frame from {}", name(), bug);
         } finally {
@@ -55,25 +41,22 @@ final class AcceptedConnection {
         }
     }
 
-    private void take(EncryptedFrame frame) throws IOException {
+    private void handle(EncryptedFrame frame) throws IOException {
         switch (frame.type()) {
             case DATA -> {
-                if (handler.accepts(session.kind(), session.peer())) {
-                    handler.frame(session.kind(), session.peer(), frame.content());
+                if (context.handler().accepts(session.kind(), session.peer())) {
+                    context.handler().frame(session.kind(), session.peer(), frame.content());
                 } else {
-                    refusals.add(LinkRefusal.UNWANTED, name());
+                    context.refusals().add(LinkRefusal.UNWANTED, name());
                 }
             }
-            case ASK -> {
-                session.writer().write(EncryptedFrame.answer());
-                session.writer().flush();
-            }
+            case ASK -> session.writer().send(EncryptedFrame.answer());
             case IDENTITY, ANSWER -> throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
     }
 
     private String name() {
-        return session.peer().name() + " at " + session.peer().address();
+        return session.peer().describe();
     }
 
     void end() {

@@ -34,7 +34,7 @@ final class Acceptor implements AutoCloseable {
     private final ServerSocketChannel server;
     private final LinkContext context;
     private final RecentNonces nonces = new RecentNonces();
-    private final Invitations invitations = new Invitations();
+    final Invitations invitations = new Invitations();
     private final Map<Slot, AcceptedConnection> connections = new ConcurrentHashMap<>();
     private volatile Optional<Thread> accepting = Optional.empty();
 
@@ -46,10 +46,6 @@ final class Acceptor implements AutoCloseable {
         this.context = context;
     }
 
-    Invitations invitations() {
-        return invitations;
-    }
-
     void open() {
         accepting = Optional.of(Thread.ofVirtual().name("weir-acceptor").start(this::run));
     }
@@ -58,8 +54,7 @@ final class Acceptor implements AutoCloseable {
         queued().forEach(channel -> receive(channel, true));
         while (server.isOpen()) {
             try {
-                SocketChannel channel = server.accept();
-                receive(channel, false);
+                receive(server.accept(), false);
             } catch (ClosedChannelException closed) {
                 return;
             } catch (IOException noDescriptors) {
@@ -69,10 +64,7 @@ final class Acceptor implements AutoCloseable {
         }
     }
 
-    /**
-     * Accepts the connections that were queued in the listen backlog while this node was starting. They may have waited
-     * so long that the peers have already closed them.
-     */
+    /** Accepts the connections that waited in the backlog during the start. Their peers may have closed them since. */
     private List<SocketChannel> queued() {
         List<SocketChannel> queued = new ArrayList<>();
         try {
@@ -92,31 +84,28 @@ final class Acceptor implements AutoCloseable {
         return queued;
     }
 
-    /**
-     * Registers a connection as a pending handshake before starting its thread. This keeps the registrations in arrival
-     * order, so that the oldest connection can be closed when too many handshakes are pending.
-     */
-    private void receive(SocketChannel channel, boolean early) {
+    /** Registers a connection before starting its thread, so that pending handshakes stay in arrival order. */
+    private void receive(SocketChannel channel, boolean fromBacklog) {
         try {
             InetAddress from = ((InetSocketAddress) channel.getRemoteAddress()).getAddress();
             PendingHandshakes.Caller caller = context.pending().enter(from, () -> Dialer.closeQuietly(channel));
-            Thread.ofVirtual().name("weir-caller").start(() -> handle(channel, caller, from, early));
+            Thread.ofVirtual().name("weir-caller").start(() -> handle(channel, caller, fromBacklog));
         } catch (IOException gone) {
             LOG.debug("cluster: a caller disconnected: {}", gone.getMessage());
             Dialer.closeQuietly(channel);
         }
     }
 
-    private void handle(SocketChannel channel, PendingHandshakes.Caller caller, InetAddress from, boolean early) {
+    private void handle(SocketChannel channel, PendingHandshakes.Caller caller, boolean fromBacklog) {
         try (channel) {
-            shakeHands(channel, caller, from, early).ifPresent(session -> serve(channel, session));
+            shakeHands(channel, caller, fromBacklog).ifPresent(session -> serve(channel, session));
         } catch (IOException gone) {
             LOG.debug("cluster: a caller disconnected: {}", gone.getMessage());
         }
     }
 
-    private Optional<Session> shakeHands(
-            SocketChannel channel, PendingHandshakes.Caller caller, InetAddress from, boolean early) {
+    private Optional<Session> shakeHands(SocketChannel channel, PendingHandshakes.Caller caller, boolean fromBacklog) {
+        InetAddress from = caller.address;
         ScheduledFuture<?> deadline = context.timer()
                 .schedule(() -> caller.reject(LinkRefusal.TIMED_OUT), HANDSHAKE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         try {
@@ -137,11 +126,11 @@ final class Acceptor implements AutoCloseable {
             }
             return Optional.of(context.admit(session, from));
         } catch (RefusedLinkException refused) {
-            refuse(caller.rejection().orElse(refused.refusal()), from, early);
+            refuse(caller.rejection().orElse(refused.refusal()), from, fromBacklog);
         } catch (DeclinedLinkException declined) {
             LOG.debug("cluster: no connection with {}: {}", from.getHostAddress(), declined.getMessage());
         } catch (IOException broken) {
-            refuse(caller.rejection().orElse(LinkRefusal.TRUNCATED), from, early);
+            refuse(caller.rejection().orElse(LinkRefusal.TRUNCATED), from, fromBacklog);
         } finally {
             deadline.cancel(false);
             context.pending().leave(caller);
@@ -149,17 +138,17 @@ final class Acceptor implements AutoCloseable {
         return Optional.empty();
     }
 
-    private void refuse(LinkRefusal why, InetAddress from, boolean early) {
-        if (early && why == LinkRefusal.TRUNCATED) {
+    private void refuse(LinkRefusal refusal, InetAddress from, boolean fromBacklog) {
+        if (fromBacklog && refusal == LinkRefusal.TRUNCATED) {
             LOG.debug("cluster: {} connected before this node was ready, and disconnected", from.getHostAddress());
         } else {
-            context.refusals().add(why, from.getHostAddress());
+            context.refusals().add(refusal, from.getHostAddress());
         }
     }
 
     private void serve(SocketChannel channel, Session session) {
         Slot slot = new Slot(session.peer().boot(), session.kind());
-        AcceptedConnection incoming = new AcceptedConnection(channel, session, context.handler(), context.refusals());
+        AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
         // Check the session's key again. If the keys changed during the handshake, restrict() missed this connection.
         if (!context.security().get().allows(session)) {
@@ -179,11 +168,8 @@ final class Acceptor implements AutoCloseable {
                 .forEach(AcceptedConnection::end);
     }
 
-    Stream<Identity> withoutForwardSecrecy() {
-        return connections.values().stream()
-                .map(AcceptedConnection::session)
-                .filter(Session::lacksForwardSecrecy)
-                .map(Session::peer);
+    Stream<Session> sessions() {
+        return connections.values().stream().map(AcceptedConnection::session);
     }
 
     void forget(UUID boot) {

@@ -40,21 +40,12 @@ final class ClusterKey {
         return "%016x".formatted(id);
     }
 
-    /**
-     * Derives the key for one direction of one session (RFC 5869).
-     *
-     * @param more an additional secret, such as the result of a key exchange; may be empty
-     */
-    SecretKey derive(byte[] more, byte[] salt, byte[] purpose) {
+    /** Derives a key (RFC 5869). {@code extraSecret} is the result of a key exchange, or empty. */
+    SecretKey derive(byte[] extraSecret, byte[] salt, byte[] purpose) {
+        var inputs =
+                HKDFParameterSpec.ofExtract().addIKM(secret).addIKM(extraSecret).addSalt(salt);
         try {
-            return KDF.getInstance(HKDF)
-                    .deriveKey(
-                            "AES",
-                            HKDFParameterSpec.ofExtract()
-                                    .addIKM(secret)
-                                    .addIKM(more)
-                                    .addSalt(salt)
-                                    .thenExpand(purpose, BYTES));
+            return KDF.getInstance(HKDF).deriveKey("AES", inputs.thenExpand(purpose, BYTES));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java runtime does not support " + HKDF, e);
         }

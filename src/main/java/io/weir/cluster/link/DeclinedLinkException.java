@@ -7,7 +7,7 @@ final class DeclinedLinkException extends IOException {
 
     private static final long serialVersionUID = 1;
 
-    DeclinedLinkException(String why) {
-        super(why);
+    DeclinedLinkException(String reason) {
+        super(reason);
     }
 }

@@ -17,10 +17,9 @@ final class DialedConnection implements AutoCloseable {
     private final LinkRefusals refusals;
     private final Thread answers;
 
-    private boolean askable;
-    private long askedLast = System.nanoTime();
+    private boolean hasWrittenData;
     private volatile boolean waiting;
-    private volatile long waitingSince;
+    private volatile long askedAt = System.nanoTime();
 
     DialedConnection(SocketChannel channel, Session session, LinkRefusals refusals) {
         this.channel = channel;
@@ -35,26 +34,20 @@ final class DialedConnection implements AutoCloseable {
 
     void write(byte[] content) throws IOException {
         session.writer().write(EncryptedFrame.data(content));
-        askable = true;
+        hasWrittenData = true;
     }
 
     /**
-     * Flushes the written frames. Adds a keepalive request if all of these conditions hold:
-     *
-     * <ul>
-     *   <li>Data was written since the last request.
-     *   <li>The peer has answered the last request.
-     *   <li>The last request is at least {@code everyMillis} old.
-     * </ul>
+     * Flushes the written frames. Adds a keepalive request if data was written since the last request, and that request
+     * has been answered and is at least {@code everyMillis} old.
      */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();
-        if (askable && !waiting && now - askedLast >= TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
+        if (hasWrittenData && !waiting && now - askedAt >= TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
             session.writer().write(EncryptedFrame.ask());
-            askedLast = now;
-            waitingSince = now;
+            askedAt = now;
             waiting = true;
-            askable = false;
+            hasWrittenData = false;
         }
         session.writer().flush();
         if (!answers.isAlive()) {
@@ -64,7 +57,7 @@ final class DialedConnection implements AutoCloseable {
 
     /** Whether a keepalive request has been unanswered for this long. */
     boolean isSilent(long millis) {
-        return waiting && System.nanoTime() - waitingSince > TimeUnit.MILLISECONDS.toNanos(millis);
+        return waiting && System.nanoTime() - askedAt > TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
     /** Shuts down the output and waits until the peer has read everything. */
@@ -78,13 +71,12 @@ final class DialedConnection implements AutoCloseable {
 
     private void readAnswers() {
         try {
-            Optional<EncryptedFrame> frame = session.reader().next(0);
-            while (frame.isPresent()) {
+            Optional<EncryptedFrame> frame;
+            while ((frame = session.reader().next(0)).isPresent()) {
                 if (frame.get().type() != EncryptedFrame.Type.ANSWER) {
                     throw new RefusedLinkException(LinkRefusal.MALFORMED);
                 }
                 waiting = false;
-                frame = session.reader().next(0);
             }
         } catch (RefusedLinkException refused) {
             refusals.add(refused.refusal(), session.peer().describe());

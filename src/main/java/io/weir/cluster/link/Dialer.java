@@ -22,18 +22,17 @@ record Dialer(IpAddress bind, LinkContext context) {
     static final int HANDSHAKE_TIMEOUT_MILLIS = 2000;
     static final int BUFFER_BYTES = 16 << 10;
 
-    String nameOf(DialTarget callee) {
-        return callee.text(context.handler());
+    String nameOf(DialTarget destination) {
+        return destination.text(context.handler());
     }
 
     /**
      * Connects to a peer and performs the handshake. Refused handshakes are counted in {@link LinkRefusals}.
      *
      * @param onAccepted called when the TCP connection is established, before the handshake
-     * @throws IOException if the peer cannot be reached or fails the handshake
      */
-    DialedConnection dial(DialTarget callee, LinkKind kind, Runnable onAccepted) throws IOException {
-        PeerAddress address = callee.address();
+    DialedConnection dial(DialTarget destination, LinkKind kind, Runnable onAccepted) throws IOException {
+        PeerAddress address = destination.address();
         InetSocketAddress remote = address.resolve();
         if (remote.isUnresolved()) {
             throw new UnknownHostException(address.host() + " has no address");
@@ -52,7 +51,7 @@ record Dialer(IpAddress bind, LinkContext context) {
             Session session = context.handshake(List.of())
                     .call(
                             kind,
-                            peer -> context.requireCalled(callee, peer),
+                            peer -> context.requireIntendedPeer(destination, peer),
                             new BufferedInputStream(channel.socket().getInputStream(), BUFFER_BYTES),
                             new BufferedOutputStream(channel.socket().getOutputStream(), BUFFER_BYTES));
             if (!deadline.cancel(false)) {
@@ -80,7 +79,7 @@ record Dialer(IpAddress bind, LinkContext context) {
                 || (failed instanceof RefusedLinkException refused && refused.refusal() != LinkRefusal.TRUNCATED);
     }
 
-    static String why(IOException failed) {
+    static String describe(IOException failed) {
         return switch (failed) {
             case ConnectException refused ->
                 String.valueOf(refused.getMessage()).toLowerCase(Locale.ROOT);
@@ -92,8 +91,8 @@ record Dialer(IpAddress bind, LinkContext context) {
     static void closeQuietly(SocketChannel channel) {
         try {
             channel.close();
-        } catch (IOException nothingToDo) {
-            // A failed close is ignored, because the channel is being discarded anyway.
+        } catch (IOException ignored) {
+            // The channel is being discarded anyway.
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.weir.cluster.link;
 
+import java.util.Arrays;
+
 /**
  * A frame on a connection between two nodes. Its wire format is: length (4 bytes), type (1 byte), content, and an
  * authentication tag (16 bytes). Type and content are encrypted. Without a cluster key, there is no encryption or tag.
@@ -35,8 +37,6 @@ record EncryptedFrame(Type type, byte[] content) {
         if (length == 0 || bytes[0] < 0 || bytes[0] >= types.length) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
-        byte[] content = new byte[length - 1];
-        System.arraycopy(bytes, 1, content, 0, content.length);
-        return new EncryptedFrame(types[bytes[0]], content);
+        return new EncryptedFrame(types[bytes[0]], Arrays.copyOfRange(bytes, 1, length));
     }
 }

@@ -5,30 +5,24 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Reads frames from a stream and refuses malformed ones. Not thread-safe. */
+/** Reads frames from a stream, and throws {@link RefusedLinkException} for an invalid one. Not thread-safe. */
 final class EncryptedFrameReader {
 
     /** If a frame fails to decrypt, this many earlier nonces are tried. If one of them works, the frame is a replay. */
     private static final int REMEMBERED = 64;
 
     private final InputStream in;
-    private final Optional<SessionCipher> seal;
+    private final Optional<SessionCipher> cipher;
     private final byte[] head = new byte[Integer.BYTES];
     private byte[] sealed = new byte[1024];
     private byte[] opened = new byte[1024];
 
-    EncryptedFrameReader(InputStream in, Optional<SessionCipher> seal) {
+    EncryptedFrameReader(InputStream in, Optional<SessionCipher> cipher) {
         this.in = in;
-        this.seal = seal;
+        this.cipher = cipher;
     }
 
-    /**
-     * Reads the next frame.
-     *
-     * @param limit the maximum content length in bytes
-     * @return empty if the stream ends between two frames
-     * @throws RefusedLinkException if the frame is invalid
-     */
+    /** Reads a frame of at most {@code limit} content bytes. Returns empty if the stream ends between two frames. */
     Optional<EncryptedFrame> next(int limit) throws IOException {
         int read = in.readNBytes(head, 0, head.length);
         if (read == 0) {
@@ -37,7 +31,7 @@ final class EncryptedFrameReader {
         if (read < head.length) {
             throw new RefusedLinkException(LinkRefusal.TRUNCATED);
         }
-        int overhead = 1 + (seal.isPresent() ? SessionCipher.TAG_BYTES : 0);
+        int overhead = 1 + (cipher.isPresent() ? SessionCipher.TAG_BYTES : 0);
         int length = ByteBuffer.wrap(head).getInt();
         if (length < overhead) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
@@ -52,7 +46,7 @@ final class EncryptedFrameReader {
         if (in.readNBytes(sealed, 0, length) < length) {
             throw new RefusedLinkException(LinkRefusal.TRUNCATED);
         }
-        return Optional.of(seal.isPresent() ? open(seal.get(), length) : EncryptedFrame.read(sealed, length));
+        return Optional.of(cipher.isPresent() ? open(cipher.get(), length) : EncryptedFrame.read(sealed, length));
     }
 
     private EncryptedFrame open(SessionCipher key, int length) throws RefusedLinkException {

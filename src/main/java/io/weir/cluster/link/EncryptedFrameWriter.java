@@ -11,12 +11,12 @@ final class EncryptedFrameWriter {
     private static final int OVERHEAD = Integer.BYTES + 1 + SessionCipher.TAG_BYTES;
 
     private final OutputStream out;
-    private final Optional<SessionCipher> seal;
+    private final Optional<SessionCipher> cipher;
     private byte[] buffer = new byte[1024];
 
-    EncryptedFrameWriter(OutputStream out, Optional<SessionCipher> seal) {
+    EncryptedFrameWriter(OutputStream out, Optional<SessionCipher> cipher) {
         this.out = out;
-        this.seal = seal;
+        this.cipher = cipher;
     }
 
     void write(EncryptedFrame frame) throws IOException {
@@ -25,9 +25,16 @@ final class EncryptedFrameWriter {
             buffer = new byte[content.length + OVERHEAD];
         }
         byte type = (byte) frame.type().ordinal();
-        int length = seal.isPresent() ? seal.get().seal(type, content, buffer, Integer.BYTES) : plain(type, content);
+        int length =
+                cipher.isPresent() ? cipher.get().seal(type, content, buffer, Integer.BYTES) : plain(type, content);
         ByteBuffer.wrap(buffer).putInt(0, length);
         out.write(buffer, 0, Integer.BYTES + length);
+    }
+
+    /** Writes a frame and flushes the stream. */
+    void send(EncryptedFrame frame) throws IOException {
+        write(frame);
+        flush();
     }
 
     private int plain(byte type, byte[] content) {

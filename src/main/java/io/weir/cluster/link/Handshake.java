@@ -42,12 +42,14 @@ record Handshake(
         void require(Identity answering) throws IOException;
     }
 
+    Handshake(Identity self, Keyring keyring, boolean requireForwardSecrecy, SecureRandom random) {
+        this(self, keyring, requireForwardSecrecy, random, () -> EphemeralKey.generate(random));
+    }
+
     /**
-     * Runs the handshake on the side that opened the connection. This node sends its identity only after {@code check}
-     * has accepted the peer's identity.
+     * Runs the handshake on the side that opened the connection.
      *
-     * @throws RefusedLinkException if the peer fails the handshake. The reason is {@link LinkRefusal#NO_KEY} if the two
-     *     nodes share no key
+     * @throws RefusedLinkException if the peer fails the handshake, or the two nodes share no key
      */
     Session call(LinkKind kind, AnswerCheck check, InputStream in, OutputStream out) throws IOException {
         return call(kind, check, _ -> self, in, out);
@@ -62,14 +64,11 @@ record Handshake(
         out.flush();
         Reply reply = Reply.read(in);
         Optional<ClusterKey> key = keyring.byId(reply.key());
-        switch (reply.verdict()) {
-            case TAKEN -> {
-                if (key.isEmpty() && !keyring.isEmpty()) {
-                    throw new RefusedLinkException(LinkRefusal.NO_KEY);
-                }
-            }
-            case NO_KEY -> throw new RefusedLinkException(LinkRefusal.NO_KEY);
-            case TOO_OLD -> throw new RefusedLinkException(LinkRefusal.UNKNOWN_VERSION);
+        if (reply.verdict() == Reply.Verdict.TOO_OLD) {
+            throw new RefusedLinkException(LinkRefusal.UNKNOWN_VERSION);
+        }
+        if (reply.verdict() != Reply.Verdict.TAKEN || key.isEmpty() && !keyring.isEmpty()) {
+            throw new RefusedLinkException(LinkRefusal.NO_KEY);
         }
         Optional<KeyExchange> exchange = exchange(key, hello, reply, in, out);
         SessionKeys keys =
@@ -77,10 +76,9 @@ record Handshake(
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCalled());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCaller());
         Identity peer = identity(reader.next(IDENTITY_BYTES));
-        check.require(peer);
-        writer.write(new EncryptedFrame(
+        check.require(peer); // the wrong node must not receive this node's identity
+        writer.send(new EncryptedFrame(
                 EncryptedFrame.Type.IDENTITY, introduction.apply(peer).bytes()));
-        writer.flush();
         return new Session(kind, peer, reply.key(), keys.forwardSecret(), reader, writer);
     }
 
@@ -106,8 +104,10 @@ record Handshake(
         if (requireForwardSecrecy && version == Hello.FIRST) {
             throw refused(Reply.tooOld(), LinkRefusal.NO_FORWARD_SECRECY, out);
         }
+        byte[] nonce = new byte[Hello.NONCE_BYTES];
+        random.nextBytes(nonce);
         Reply reply =
-                new Reply(version, Reply.Verdict.TAKEN, key.map(ClusterKey::id).orElse(0L), nonce());
+                new Reply(version, Reply.Verdict.TAKEN, key.map(ClusterKey::id).orElse(0L), nonce);
         out.write(reply.bytes());
         Optional<KeyExchange> exchange = exchange(key, hello, reply, in, out);
         SessionKeys keys = exchange.isPresent()
@@ -115,8 +115,7 @@ record Handshake(
                 : SessionKeys.of(key, new Transcript(hello, reply));
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCaller());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCalled());
-        writer.write(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
-        writer.flush();
+        writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         Optional<EncryptedFrame> frame = reader.next(IDENTITY_BYTES);
         if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller has the key, but rejected our identity
             throw new DeclinedLinkException("the caller wanted another node");
@@ -124,10 +123,10 @@ record Handshake(
         return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);
     }
 
-    private static RefusedLinkException refused(Reply reply, LinkRefusal why, OutputStream out) throws IOException {
+    private static RefusedLinkException refused(Reply reply, LinkRefusal refusal, OutputStream out) throws IOException {
         out.write(reply.bytes());
         out.flush();
-        return new RefusedLinkException(why);
+        return new RefusedLinkException(refusal);
     }
 
     /** Prepares the ephemeral key exchange. Returns empty for protocol version 1, which has no such exchange. */
@@ -150,11 +149,5 @@ record Handshake(
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
         return Identity.of(frame.content());
-    }
-
-    private byte[] nonce() {
-        byte[] nonce = new byte[Hello.NONCE_BYTES];
-        random.nextBytes(nonce);
-        return nonce;
     }
 }

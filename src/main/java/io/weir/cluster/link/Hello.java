@@ -6,7 +6,6 @@ import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -48,13 +47,14 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
     byte version() {
         int mark = NONCE_BYTES - MARK.length - 1;
         boolean isMarked = Arrays.equals(nonce, mark, NONCE_BYTES - 1, MARK, 0, MARK.length);
-        int callers = isMarked ? Byte.toUnsignedInt(nonce[NONCE_BYTES - 1]) : FIRST;
-        return (byte) Math.clamp(callers, FIRST, NEWEST);
+        int offered = isMarked ? Byte.toUnsignedInt(nonce[NONCE_BYTES - 1]) : FIRST;
+        return (byte) Math.clamp(offered, FIRST, NEWEST);
     }
 
     byte[] bytes() {
         ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + Long.BYTES * keys.size());
-        bytes.put(MAGIC).put(FIRST).put(kind.code()).put((byte) keys.size()).put(nonce);
+        bytes.put(MAGIC).put(FIRST).put((byte) kind.ordinal());
+        bytes.put((byte) keys.size()).put(nonce);
         keys.forEach(bytes::putLong);
         return bytes.array();
     }
@@ -65,18 +65,17 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         if (version(fixed) != FIRST) {
             throw new RefusedLinkException(LinkRefusal.UNKNOWN_VERSION);
         }
-        ByteBuffer more = exactly(in, FIXED_BYTES - MAGIC.length - 1);
-        Optional<LinkKind> kind = LinkKind.of(more.get());
-        int count = Byte.toUnsignedInt(more.get());
-        if (kind.isEmpty() || count > Keyring.MAX_KEYS) {
+        ByteBuffer rest = exactly(in, FIXED_BYTES - MAGIC.length - 1);
+        LinkKind kind = constant(LinkKind.values(), rest.get());
+        int count = Byte.toUnsignedInt(rest.get());
+        if (count > Keyring.MAX_KEYS) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
         byte[] nonce = new byte[NONCE_BYTES];
-        more.get(nonce);
-        ByteBuffer names = exactly(in, Long.BYTES * count);
-        List<Long> keys =
-                IntStream.range(0, count).mapToObj(_ -> names.getLong()).toList();
-        return new Hello(kind.get(), nonce, keys);
+        rest.get(nonce);
+        ByteBuffer ids = exactly(in, Long.BYTES * count);
+        List<Long> keys = IntStream.range(0, count).mapToObj(_ -> ids.getLong()).toList();
+        return new Hello(kind, nonce, keys);
     }
 
     /** Verifies the magic bytes at the start of a message, and returns the version byte that follows them. */
@@ -87,6 +86,14 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
         return bytes.get();
+    }
+
+    /** Decodes an enum constant that was sent as its ordinal. */
+    static <E> E constant(E[] values, int ordinal) throws RefusedLinkException {
+        if (ordinal < 0 || ordinal >= values.length) {
+            throw new RefusedLinkException(LinkRefusal.MALFORMED);
+        }
+        return values[ordinal];
     }
 
     static ByteBuffer exactly(InputStream in, int bytes) throws IOException {

@@ -10,43 +10,49 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * A node's identity and capabilities, sent encrypted when two nodes connect. A capability says that the node can decode
- * one kind of replicated data.
+ * A node's identity and capabilities, sent encrypted when two nodes connect.
  *
- * <p>{@link #bytes} defines the wire format, in which the booleans are bits of two capability bytes. Older versions may
+ * <p>{@link #bytes} defines the wire format, in which the capabilities are bits of two flag bytes. Older versions may
  * omit those bytes. Later versions may append fields, so trailing bytes are ignored.
  *
  * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
- * @param holdsSplices whether the node can decode TCP-spliced flows, whose sequence numbers are translated
  * @param hostName the display name of a node with a generated id. A name that is unsafe for a log or a terminal is
  *     dropped
- * @param holdsSources whether the node can decode flows with source NAT
- * @param holdsDirect whether the node can decode flows with direct server return
  * @param standing the node's readiness for a failover, at the time of the handshake
- * @param holdsPersistence whether the node can decode session persistence entries
- * @param readsCloseFlags whether the node can decode the FIN and RST flags of flows
- * @param holdsCrossFamily whether the node can decode flows between IPv4 and IPv6
  */
 public record Identity(
         NodeId node,
         UUID boot,
         PeerAddress address,
         Duration age,
-        boolean holdsSplices,
         Optional<String> hostName,
-        boolean holdsSources,
-        boolean holdsDirect,
         Standing standing,
-        boolean holdsPersistence,
-        boolean readsCloseFlags,
-        boolean holdsCrossFamily) {
+        Set<Capability> capabilities) {
+
+    /** A kind of replicated data that a node can decode. Bits from 256 upwards are in the second flag byte. */
+    public enum Capability {
+        SPLICING(1),
+        SOURCE_NAT(4),
+        DIRECT_RETURN(8),
+        PERSISTENCE(64),
+        CLOSE_FLAGS(128),
+        CROSS_FAMILY(256);
+
+        private final int bit;
+
+        Capability(int bit) {
+            this.bit = bit;
+        }
+    }
 
     /**
      * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. The two lists
@@ -60,10 +66,7 @@ public record Identity(
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /**
-         * The lists {@code owners} and {@code incomplete} are each cut to this length. Both are sent in the identity
-         * message, and older Weir versions limit the size of that message.
-         */
+        /** Each list is cut to this length, because older Weir versions limit the size of the identity message. */
         private static final int MAX_MARKS = 64;
 
         public Standing {
@@ -80,15 +83,10 @@ public record Identity(
         }
     }
 
-    private static final int SPLICES = 1;
+    // The flags that are not capabilities.
     private static final int NAMED = 2;
-    private static final int SOURCES = 4;
-    private static final int DIRECT = 8;
     private static final int OUT = 16;
     private static final int MARKS = 32;
-    private static final int PERSISTENCE = 64;
-    private static final int CLOSE_FLAGS = 128;
-    private static final int CROSS_FAMILY = 1; // in the second capability byte
 
     private static final Pattern HOST_NAME = Pattern.compile(Proxy.NAME_PATTERN);
 
@@ -103,15 +101,16 @@ public record Identity(
     /** Creates the identity of a node that supports all features of this version. */
     public Identity(
             NodeId node, UUID boot, PeerAddress address, Duration age, Optional<String> hostName, Standing standing) {
-        this(node, boot, address, age, true, hostName, true, true, standing, true, true, true);
+        this(node, boot, address, age, hostName, standing, Set.of(Capability.values()));
     }
 
-    /**
-     * Whether the node supports {@link LinkKind#CONFIG} links. The handshake has no separate flag for this feature:
-     * every node that supports session persistence also supports these links.
-     */
+    public boolean has(Capability capability) {
+        return capabilities.contains(capability);
+    }
+
+    /** {@link LinkKind#CONFIG} has no flag of its own: every node that supports persistence also supports it. */
     public boolean takesConfigLinks() {
-        return holdsPersistence;
+        return has(Capability.PERSISTENCE);
     }
 
     public String name() {
@@ -132,15 +131,12 @@ public record Identity(
             out.writeUTF(address.host());
             out.writeShort(address.port());
             out.writeLong(age.toMillis());
-            if (holdsSplices || hostName.isPresent()) {
-                out.writeByte((holdsSplices ? SPLICES : 0)
-                        | (hostName.isPresent() ? NAMED : 0)
-                        | (holdsSources ? SOURCES : 0)
-                        | (holdsDirect ? DIRECT : 0)
-                        | (holdsPersistence ? PERSISTENCE : 0)
-                        | (readsCloseFlags ? CLOSE_FLAGS : 0)
-                        | (standing.isOut() ? OUT : 0)
-                        | (standing.hasMarks() ? MARKS : 0));
+            int flags = capabilities.stream().mapToInt(each -> each.bit).sum()
+                    | (hostName.isPresent() ? NAMED : 0)
+                    | (standing.isOut() ? OUT : 0)
+                    | (standing.hasMarks() ? MARKS : 0);
+            if (has(Capability.SPLICING) || hostName.isPresent()) {
+                out.writeByte(flags);
             }
             if (hostName.isPresent()) {
                 out.writeUTF(hostName.get());
@@ -149,8 +145,8 @@ public record Identity(
                 write(out, standing.owners());
                 write(out, standing.incomplete());
             }
-            if (holdsCrossFamily) {
-                out.writeByte(CROSS_FAMILY);
+            if (flags > 0xff) {
+                out.writeByte(flags >> 8);
             }
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
@@ -179,23 +175,15 @@ public record Identity(
             NodeId node = new NodeId(in.readUTF());
             PeerAddress address = new PeerAddress(in.readUTF(), in.readUnsignedShort());
             Duration age = Duration.ofMillis(Math.max(0, in.readLong()));
-            int abilities = in.available() > 0 ? in.readUnsignedByte() : 0;
-            Optional<String> hostName = (abilities & NAMED) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
-            boolean hasMarks = (abilities & MARKS) != 0;
-            return new Identity(
-                    node,
-                    boot,
-                    address,
-                    age,
-                    (abilities & SPLICES) != 0,
-                    hostName,
-                    (abilities & SOURCES) != 0,
-                    (abilities & DIRECT) != 0,
-                    new Standing(
-                            (abilities & OUT) != 0, hasMarks ? marks(in) : List.of(), hasMarks ? marks(in) : List.of()),
-                    (abilities & PERSISTENCE) != 0,
-                    (abilities & CLOSE_FLAGS) != 0,
-                    in.available() > 0 && (in.readUnsignedByte() & CROSS_FAMILY) != 0);
+            int flags = in.available() > 0 ? in.readUnsignedByte() : 0;
+            Optional<String> hostName = (flags & NAMED) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
+            boolean hasMarks = (flags & MARKS) != 0;
+            Standing standing = new Standing(
+                    (flags & OUT) != 0, hasMarks ? marks(in) : List.of(), hasMarks ? marks(in) : List.of());
+            int allFlags = flags | (in.available() > 0 ? in.readUnsignedByte() << 8 : 0);
+            Set<Capability> capabilities = EnumSet.allOf(Capability.class);
+            capabilities.removeIf(each -> (allFlags & each.bit) == 0);
+            return new Identity(node, boot, address, age, hostName, standing, Set.copyOf(capabilities));
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

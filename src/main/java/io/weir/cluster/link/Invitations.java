@@ -18,7 +18,7 @@ public final class Invitations {
 
     public static final Duration LIFETIME = Duration.ofMinutes(10);
 
-    private record Invitation(ClusterKey key, long made, byte[] welcome) {}
+    private record Invitation(ClusterKey key, long createdAt, byte[] welcome) {}
 
     private final Map<Long, Invitation> open = new ConcurrentHashMap<>();
 
@@ -32,7 +32,7 @@ public final class Invitations {
     }
 
     List<ClusterKey> keys() {
-        open.values().removeIf(invitation -> System.nanoTime() - invitation.made() > LIFETIME.toNanos());
+        open.values().removeIf(invitation -> System.nanoTime() - invitation.createdAt() > LIFETIME.toNanos());
         return open.values().stream().map(Invitation::key).toList();
     }
 
@@ -40,8 +40,7 @@ public final class Invitations {
     boolean redeem(Session session) throws IOException {
         Invitation invitation = session.forwardSecret() ? open.remove(session.key()) : null;
         if (invitation != null) {
-            session.writer().write(EncryptedFrame.data(invitation.welcome()));
-            session.writer().flush();
+            session.writer().send(EncryptedFrame.data(invitation.welcome()));
         }
         return invitation != null;
     }
@@ -55,8 +54,7 @@ public final class Invitations {
         if (!token.matches("\\p{XDigit}{64}")) {
             throw new IllegalStateException("invalid token: 'weir cluster invite' prints one of 64 hexadecimal digits");
         }
-        // Derive the keys from the token before connecting. Once we are connected, any time that we spend counts
-        // against the inviting node's handshake timeout.
+        // Derive the keys before connecting, or that time would count against the inviting node's handshake timeout.
         LinkSecurity security = new LinkSecurity(Keyring.parse("the token", token), true);
         Socket socket = new Socket();
         try (socket) {
@@ -73,7 +71,7 @@ public final class Invitations {
             throw new IllegalStateException(
                     socket.isConnected()
                             ? describe(address, LinkRefusal.TIMED_OUT)
-                            : "cannot reach " + address + " (" + Dialer.why(failed)
+                            : "cannot reach " + address + " (" + Dialer.describe(failed)
                                     + "): start weir there, and let its TCP port through firewalls",
                     failed);
         }

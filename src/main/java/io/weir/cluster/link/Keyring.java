@@ -32,7 +32,7 @@ public final class Keyring {
     static final int MAX_KEYS = 8;
 
     private static final int MAX_FILE_BYTES = 64 << 10;
-    private static final String ALLOWED =
+    private static final String KEY_FORMAT =
             "a key is 32 bytes, as 44 characters of Base64 or 64 of hexadecimal; make one with"
                     + " 'openssl rand -base64 32'";
     private static final Set<PosixFilePermission> WORLD_ACCESS = Set.of(
@@ -51,26 +51,26 @@ public final class Keyring {
 
     /** @throws IllegalStateException if the file is unusable. The message has the path, the line and the reason */
     public static Keyring read(Path file) {
-        String what = "the keyring " + file;
+        String origin = "the keyring " + file;
         try {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(WORLD_ACCESS::contains)) {
-                throw new IllegalStateException(what + " is open to everyone: chmod o= " + file);
+                throw new IllegalStateException(origin + " is open to everyone: chmod o= " + file);
             }
             if (Files.size(file) > MAX_FILE_BYTES) {
-                throw new IllegalStateException(what + " is too large: " + ALLOWED);
+                throw new IllegalStateException(origin + " is too large: " + KEY_FORMAT);
             }
-            return parse(what, SavedText.decodeOrLatin1(Files.readAllBytes(file)));
+            return parse(origin, SavedText.decodeOrLatin1(Files.readAllBytes(file)));
         } catch (NoSuchFileException e) {
-            throw new IllegalStateException(what + " does not exist: create it, one key a line; " + ALLOWED, e);
+            throw new IllegalStateException(origin + " does not exist: create it, one key a line; " + KEY_FORMAT, e);
         } catch (AccessDeniedException e) {
-            throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
+            throw new IllegalStateException(origin + " " + KeyFile.NOT_READABLE, e);
         } catch (IOException e) {
-            throw new IllegalStateException(what + " cannot be read: " + e.getMessage(), e);
+            throw new IllegalStateException(origin + " cannot be read: " + e.getMessage(), e);
         }
     }
 
-    /** @param what the origin of the text, such as a file name; error messages start with it */
-    public static Keyring parse(String what, String text) {
+    /** @param origin the origin of the text, such as a file name; error messages start with it */
+    public static Keyring parse(String origin, String text) {
         List<ClusterKey> keys = new ArrayList<>();
         String[] lines = text.split("\\R", -1);
         for (int i = 0; i < lines.length; i++) {
@@ -79,18 +79,18 @@ public final class Keyring {
             if (line.isEmpty()) {
                 continue;
             }
-            String place = what + ", line " + (i + 1) + ": ";
-            ClusterKey key = key(line).orElseThrow(() -> new UnusableFileException(place + "no key; " + ALLOWED));
+            String place = origin + ", line " + (i + 1) + ": ";
+            ClusterKey key = key(line).orElseThrow(() -> new UnusableFileException(place + "no key; " + KEY_FORMAT));
             if (keys.stream().anyMatch(other -> other.id() == key.id())) {
                 throw new UnusableFileException(place + "duplicate key; remove it");
             }
             keys.add(key);
         }
         if (keys.isEmpty()) {
-            throw new UnusableFileException(what + " holds no key: " + ALLOWED);
+            throw new UnusableFileException(origin + " holds no key: " + KEY_FORMAT);
         }
         if (keys.size() > MAX_KEYS) {
-            throw new UnusableFileException(what + " holds " + keys.size() + " keys, at most " + MAX_KEYS
+            throw new UnusableFileException(origin + " holds " + keys.size() + " keys, at most " + MAX_KEYS
                     + ": remove the keys that no node uses");
         }
         return new Keyring(keys);
@@ -102,9 +102,7 @@ public final class Keyring {
             byte[] bytes = line.length() == 64
                     ? HexFormat.of().parseHex(line)
                     : Base64.getDecoder().decode(line.replace('-', '+').replace('_', '/'));
-            return Optional.of(bytes)
-                    .filter(key -> key.length == ClusterKey.BYTES)
-                    .map(ClusterKey::new);
+            return bytes.length == ClusterKey.BYTES ? Optional.of(new ClusterKey(bytes)) : Optional.empty();
         } catch (IllegalArgumentException noKey) {
             return Optional.empty();
         }
@@ -134,13 +132,6 @@ public final class Keyring {
 
     Optional<ClusterKey> byId(long id) {
         return keys.stream().filter(key -> key.id() == id).findFirst();
-    }
-
-    boolean hasSameKeys(Keyring other) {
-        return keys.stream()
-                .map(ClusterKey::id)
-                .toList()
-                .equals(other.keys.stream().map(ClusterKey::id).toList());
     }
 
     @Override

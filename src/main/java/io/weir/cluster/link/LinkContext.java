@@ -35,36 +35,27 @@ record LinkContext(
     }
 
     /**
-     * Checks that the intended node has answered.
-     *
      * @throws RefusedLinkException if another node answered
      * @throws DeclinedLinkException if the connection is not needed
      */
-    void requireCalled(DialTarget called, Identity answering) throws IOException {
-        LinkHandler.Answer answer = called.node()
+    void requireIntendedPeer(DialTarget dialed, Identity answering) throws IOException {
+        LinkHandler.Answer answer = dialed.node()
                 .map(node -> node.equals(answering.node()) ? LinkHandler.Answer.WANTED : LinkHandler.Answer.WRONG_NODE)
-                .orElseGet(() -> handler.answered(called.address(), answering));
-        String description = answering.name() + " at " + answering.address();
+                .orElseGet(() -> handler.answered(dialed.address(), answering));
+        String peer = answering.describe();
         switch (answer) {
             case WANTED -> {}
             case MEMBER_ELSEWHERE ->
-                throw new DeclinedLinkException(
-                        "the address belongs to " + description + ", which is already a member");
+                throw new DeclinedLinkException("the address belongs to " + peer + ", which is already a member");
             case WRONG_NODE ->
                 throw new RefusedLinkException(
-                        LinkRefusal.WRONG_NODE,
-                        description + ", which answered a call to " + called.text(handler) + ",");
+                        LinkRefusal.WRONG_NODE, peer + ", which answered a call to " + dialed.text(handler) + ",");
         }
     }
 
     /** @param tokens invitation keys, which a connecting node may use instead of one of the cluster's keys */
     Handshake handshake(List<ClusterKey> tokens) {
-        LinkSecurity now = security.get();
-        return new Handshake(
-                self.get(),
-                now.keyring().with(tokens),
-                now.requireForwardSecrecy(),
-                random,
-                () -> EphemeralKey.generate(random));
+        LinkSecurity current = security.get();
+        return new Handshake(self.get(), current.keyring().with(tokens), current.requireForwardSecrecy(), random);
     }
 }

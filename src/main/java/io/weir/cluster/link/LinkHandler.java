@@ -2,10 +2,7 @@ package io.weir.cluster.link;
 
 import io.weir.model.NodeId;
 
-/**
- * Handles the frames that peers send. The handler runs on the connection's reader thread, so a slow handler applies
- * backpressure to the sender.
- */
+/** Handles peers' frames on the connection's reader thread, so a slow handler applies backpressure to the sender. */
 public interface LinkHandler {
 
     /**
@@ -37,15 +34,11 @@ public interface LinkHandler {
     }
 
     /** Decides whether to keep a connection to an address where no particular node is expected, such as a seed. */
-    default Answer answered(PeerAddress called, Identity answering) {
+    default Answer answered(PeerAddress dialed, Identity answering) {
         return Answer.WANTED;
     }
 
-    /**
-     * Called when an authenticated peer has sent its identity, on incoming and outgoing connections.
-     *
-     * @return false to refuse the connection
-     */
+    /** Whether to keep a connection, incoming or outgoing. Called when the authenticated peer has sent its identity. */
     default boolean admit(Identity peer) {
         return true;
     }

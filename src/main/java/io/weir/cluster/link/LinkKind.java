@@ -1,8 +1,9 @@
 package io.weir.cluster.link;
 
-import java.util.Optional;
-
-/** The kind of traffic on a link. Each kind has its own connections, so that bulk data never delays a ping. */
+/**
+ * The kind of traffic on a link. Each kind has its own connections, so that bulk data never delays a ping. The ordinals
+ * are part of the wire format.
+ */
 public enum LinkKind {
     /** Carries membership messages and gossip. */
     CONTROL(1 << 20, 4 << 20),
@@ -26,13 +27,5 @@ public enum LinkKind {
 
     public int queueBytes() {
         return queueBytes;
-    }
-
-    byte code() {
-        return (byte) ordinal();
-    }
-
-    static Optional<LinkKind> of(int code) {
-        return code >= 0 && code < values().length ? Optional.of(values()[code]) : Optional.empty();
     }
 }

@@ -4,7 +4,6 @@ import io.weir.model.LogPause;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,15 +14,11 @@ final class LinkRefusals {
     private static final Logger LOG = LoggerFactory.getLogger(LinkRefusals.class);
     private static final Duration PAUSE = Duration.ofMinutes(1);
 
-    private final List<Tally> tallies;
-
     private record Tally(AtomicLong count, LogPause pause) {}
 
-    LinkRefusals(LongSupplier nanos) {
-        tallies = Stream.of(LinkRefusal.values())
-                .map(_ -> new Tally(new AtomicLong(), new LogPause(PAUSE, nanos)))
-                .toList();
-    }
+    private final List<Tally> tallies = Stream.of(LinkRefusal.values())
+            .map(_ -> new Tally(new AtomicLong(), new LogPause(PAUSE, System::nanoTime)))
+            .toList();
 
     public long count(LinkRefusal refusal) {
         return tallies.get(refusal.ordinal()).count().get();
@@ -32,13 +27,9 @@ final class LinkRefusals {
     void add(LinkRefusal refusal, String peer) {
         Tally tally = tallies.get(refusal.ordinal());
         tally.count().incrementAndGet();
-        tally.pause()
-                .write(more -> LOG.warn(
-                        "cluster: {} {} and is refused ({}){}{}",
-                        peer,
-                        refusal.words(),
-                        refusal.label(),
-                        refusal.advice().isEmpty() ? "" : ": " + refusal.advice(),
-                        more));
+        tally.pause().write(more -> {
+            String advice = refusal.advice().isEmpty() ? "" : ": " + refusal.advice();
+            LOG.warn("cluster: {} {} and is refused ({}){}{}", peer, refusal.words(), refusal.label(), advice, more);
+        });
     }
 }

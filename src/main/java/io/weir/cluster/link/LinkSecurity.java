@@ -1,11 +1,6 @@
 package io.weir.cluster.link;
 
-/**
- * The security requirements for connections between the nodes of a cluster.
- *
- * @param keyring the cluster's keys. Without keys, connections are not encrypted
- * @param requireForwardSecrecy whether to refuse peers whose protocol version lacks forward secrecy
- */
+/** The security requirements for connections between nodes. With an empty keyring, they are not encrypted. */
 public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
 
     /** Whether an established session still meets these requirements and may stay open. */
@@ -15,6 +10,7 @@ public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
     }
 
     boolean isSameAs(LinkSecurity other) {
-        return requireForwardSecrecy == other.requireForwardSecrecy && keyring.hasSameKeys(other.keyring);
+        return requireForwardSecrecy == other.requireForwardSecrecy
+                && keyring.names().equals(other.keyring.names());
     }
 }

@@ -8,7 +8,6 @@ import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +36,7 @@ public final class Links implements AutoCloseable {
     static final int BACKLOG = 256;
 
     private final AtomicReference<LinkSecurity> security;
-    private final LinkRefusals refusals = new LinkRefusals(System::nanoTime);
+    private final LinkRefusals refusals = new LinkRefusals();
     private final PendingHandshakes pending = new PendingHandshakes();
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("weir-links").factory(), new ThreadPoolExecutor.DiscardPolicy());
@@ -48,14 +47,13 @@ public final class Links implements AutoCloseable {
     private final List<OutgoingLink> kept = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
-    private record Route(DialTarget callee, LinkKind kind) {}
+    private record Route(DialTarget destination, LinkKind kind) {}
 
     /**
      * Opens the listening port. Connections are accepted only after {@link #start} is called.
      *
      * @param bind the address to listen on and to connect from; may be the wildcard address of its family
      * @param self supplies this node's identity anew for each new connection, because the identity includes the uptime
-     * @throws IOException if the port cannot be opened
      */
     public Links(IpAddress bind, int port, LinkSecurity security, Supplier<Identity> self, LinkHandler handler)
             throws IOException {
@@ -70,7 +68,7 @@ public final class Links implements AutoCloseable {
     }
 
     public Invitations invitations() {
-        return acceptor.invitations();
+        return acceptor.invitations;
     }
 
     public void start() {
@@ -95,29 +93,25 @@ public final class Links implements AutoCloseable {
         return ((InetSocketAddress) server.getLocalAddress()).getPort();
     }
 
-    /**
-     * Queues a frame for a peer, and opens a connection if there is none.
-     *
-     * @return false if the frame is dropped, because the queue is full or this object is closed
-     */
-    public boolean send(DialTarget callee, LinkKind kind, byte[] frame) {
-        return !closed && link(callee, kind).offer(frame);
+    /** Queues a frame, and connects if necessary. Returns false if the queue is full or this object is closed. */
+    public boolean send(DialTarget destination, LinkKind kind, byte[] frame) {
+        return !closed && link(destination, kind).offer(frame);
     }
 
-    private OutgoingLink link(DialTarget callee, LinkKind kind) {
+    private OutgoingLink link(DialTarget destination, LinkKind kind) {
         return onDemand.computeIfAbsent(
-                new Route(callee, kind),
-                _ -> new OutgoingLink(callee, kind, false, dialer, new OutgoingLink.Listener() {
+                new Route(destination, kind),
+                _ -> new OutgoingLink(destination, kind, false, dialer, new OutgoingLink.Listener() {
                     @Override
-                    public void failed(String why) {
-                        LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(callee), why);
+                    public void failed(String reason) {
+                        LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(destination), reason);
                     }
                 }));
     }
 
     /** Opens a link that reconnects until {@link #release} is called. */
-    public OutgoingLink keep(DialTarget callee, LinkKind kind, OutgoingLink.Listener watcher) {
-        OutgoingLink link = new OutgoingLink(callee, kind, true, dialer, watcher);
+    public OutgoingLink keep(DialTarget destination, LinkKind kind, OutgoingLink.Listener listener) {
+        OutgoingLink link = new OutgoingLink(destination, kind, true, dialer, listener);
         kept.add(link);
         return link;
     }
@@ -141,33 +135,30 @@ public final class Links implements AutoCloseable {
     }
 
     public Set<NodeId> withoutForwardSecrecy() {
-        return Stream.concat(
-                        acceptor.withoutForwardSecrecy(),
-                        outgoingLinks().stream().flatMap(link -> link.withoutForwardSecrecy().stream()))
-                .map(Identity::node)
+        return Stream.concat(acceptor.sessions(), outgoingLinks().flatMap(link -> link.session().stream()))
+                .filter(Session::lacksForwardSecrecy)
+                .map(session -> session.peer().node())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Closes the connections to and from a dead node. Links that were opened by {@link #keep} are not closed. */
     public void forget(UUID boot, PeerAddress address) {
         acceptor.forget(boot);
-        closeOnDemand((route, _) -> route.callee().address().equals(address));
+        closeOnDemand((route, _) -> route.destination().address().equals(address));
     }
 
     /** Returns why the last connection to an address failed. Empty if it succeeded or there was no recent attempt. */
-    public Optional<String> failure(PeerAddress address, LinkKind kind) {
-        return Optional.ofNullable(onDemand.get(new Route(DialTarget.at(address), kind)))
-                .flatMap(OutgoingLink::failure);
+    public Optional<String> failure(PeerAddress address) {
+        return controlLink(address).flatMap(OutgoingLink::failure);
     }
 
-    /**
-     * Whether the last attempt to connect to this address failed. This means that no TCP connection was established, or
-     * that the connection was rejected or closed during the handshake. Returns false until the first attempt has ended.
-     * Also returns false for a peer that is merely slow.
-     */
-    public boolean isUnavailable(PeerAddress address, LinkKind kind) {
-        OutgoingLink link = onDemand.get(new Route(DialTarget.at(address), kind));
-        return link != null && link.isUnavailable();
+    /** See {@link OutgoingLink#isUnavailable}. False until the first attempt has ended, and for a slow peer. */
+    public boolean isUnavailable(PeerAddress address) {
+        return controlLink(address).filter(OutgoingLink::isUnavailable).isPresent();
+    }
+
+    private Optional<OutgoingLink> controlLink(PeerAddress address) {
+        return Optional.ofNullable(onDemand.get(new Route(DialTarget.at(address), LinkKind.CONTROL)));
     }
 
     public long refused(LinkRefusal refusal) {
@@ -179,10 +170,8 @@ public final class Links implements AutoCloseable {
         return pending.waiting();
     }
 
-    private List<OutgoingLink> outgoingLinks() {
-        List<OutgoingLink> all = new ArrayList<>(onDemand.values());
-        all.addAll(kept);
-        return all;
+    private Stream<OutgoingLink> outgoingLinks() {
+        return Stream.concat(onDemand.values().stream(), kept.stream());
     }
 
     private void maintain() {

@@ -39,10 +39,10 @@ public final class OutgoingLink implements AutoCloseable {
         default void down() {}
 
         /** The peer could not be reached or failed the handshake. */
-        default void failed(String why) {}
+        default void failed(String reason) {}
     }
 
-    private final DialTarget callee;
+    private final DialTarget destination;
     private final LinkKind kind;
     private final boolean persistent;
     private final Dialer dialer;
@@ -62,22 +62,19 @@ public final class OutgoingLink implements AutoCloseable {
      * @param persistent if true, the link stays connected and refuses frames while it is down; if false, it connects
      *     when there is a frame to send
      */
-    OutgoingLink(DialTarget callee, LinkKind kind, boolean persistent, Dialer dialer, Listener listener) {
-        this.callee = callee;
+    OutgoingLink(DialTarget destination, LinkKind kind, boolean persistent, Dialer dialer, Listener listener) {
+        this.destination = destination;
         this.kind = kind;
         this.persistent = persistent;
         this.dialer = dialer;
         this.listener = listener;
         this.queue = new FrameQueue(kind.queueBytes());
         this.thread = Thread.ofVirtual()
-                .name("weir-link-" + kind + "-" + callee.address())
+                .name("weir-link-" + kind + "-" + destination.address())
                 .start(this::run);
     }
 
-    /**
-     * Queues a frame, and returns false if the frame was dropped instead. Frames are dropped if the queue is full or
-     * the link is closed. If {@code persistent} is set, frames are also dropped while the link is disconnected.
-     */
+    /** Queues a frame. Returns false if the queue is full, the link is closed, or a persistent link is down. */
     public boolean offer(byte[] frame) {
         if (frame.length > kind.frameBytes()) {
             throw new IllegalArgumentException(
@@ -87,14 +84,8 @@ public final class OutgoingLink implements AutoCloseable {
         return !closed && (up || !persistent) && queue.offer(frame);
     }
 
-    Optional<Long> key() {
-        return current.map(DialedConnection::session).map(Session::key);
-    }
-
-    Optional<Identity> withoutForwardSecrecy() {
-        return current.map(DialedConnection::session)
-                .filter(Session::lacksForwardSecrecy)
-                .map(Session::peer);
+    Optional<Session> session() {
+        return current.map(DialedConnection::session);
     }
 
     /** Returns why the last connection failed or broke. Empty if the link is up or has never tried to connect. */
@@ -132,7 +123,14 @@ public final class OutgoingLink implements AutoCloseable {
                 if (!persistent && !queue.await(IDLE_WAIT_MILLIS)) {
                     continue;
                 }
-                pause = connectAndLog() ? FIRST_PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
+                boolean connected = false;
+                try {
+                    connected = connect();
+                } catch (RuntimeException bug) {
+                    String peer = dialer.nameOf(destination);
+                    LOG.error("cluster: reopening the {} link to {} after an internal error", kind, peer, bug);
+                }
+                pause = connected ? FIRST_PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
                 if (!closed) {
                     Thread.sleep(persistent ? pause : FIRST_PAUSE_MILLIS);
                 }
@@ -144,20 +142,7 @@ public final class OutgoingLink implements AutoCloseable {
         }
     }
 
-    /** Calls {@link #connect} and logs unexpected exceptions, so that a bug does not stop the link's thread. */
-    private boolean connectAndLog() throws InterruptedException {
-        try {
-            return connect();
-        } catch (RuntimeException bug) {
-            LOG.error("cluster: reopening the {} link to {} after an internal error", kind, dialer.nameOf(callee), bug);
-            return false;
-        }
-    }
-
-    /**
-     * Connects and sends frames until the connection breaks, reconnecting whenever the keys change. Returns whether a
-     * connection was established.
-     */
+    /** Sends frames until the connection breaks, and reconnects if the keys change. Returns whether it connected. */
     private boolean connect() throws InterruptedException {
         boolean connected = false;
         long timeoutAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
@@ -169,7 +154,7 @@ public final class OutgoingLink implements AutoCloseable {
         try {
             do {
                 reconnecting = false;
-                try (DialedConnection outgoing = dialer.dial(callee, kind, onAccepted)) {
+                try (DialedConnection outgoing = dialer.dial(destination, kind, onAccepted)) {
                     current = Optional.of(outgoing);
                     failure = Optional.empty();
                     connected = true;
@@ -179,15 +164,13 @@ public final class OutgoingLink implements AutoCloseable {
             } while (reconnecting && !closed);
         } catch (IOException broken) {
             if (!closed) {
-                String why = Dialer.why(broken);
-                failure = Optional.of(why);
+                String reason = Dialer.describe(broken);
+                failure = Optional.of(reason);
                 // A stopped peer counts as unavailable, but a slow peer does not. Behind a TCP proxy, both seem to
-                // accept the connection, so use the time of the failure to tell them apart. If the peer is stopped, the
-                // proxy closes the connection before the handshake timeout. If the peer is slow, the handshake times
-                // out.
+                // accept the connection, but only a stopped peer's connection closes before the handshake timeout.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
-                listener.failed(why);
+                listener.failed(reason);
             }
         } finally {
             current = Optional.empty();
@@ -221,10 +204,10 @@ public final class OutgoingLink implements AutoCloseable {
     }
 
     private void down() {
-        boolean was = up;
+        boolean wasUp = up;
         up = false;
         queue.clear();
-        if (was) {
+        if (wasUp) {
             listener.down();
         }
     }

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -28,7 +29,7 @@ final class PendingHandshakes {
     /** An incoming connection that has not completed its handshake yet. */
     static final class Caller {
 
-        private final InetAddress address;
+        final InetAddress address;
         private final Runnable hangUp;
         private Optional<LinkRefusal> rejection = Optional.empty();
 
@@ -38,9 +39,9 @@ final class PendingHandshakes {
         }
 
         /** Closes the connection and records the reason. Any thread may call this method. */
-        synchronized void reject(LinkRefusal why) {
+        synchronized void reject(LinkRefusal refusal) {
             if (rejection.isEmpty()) {
-                rejection = Optional.of(why);
+                rejection = Optional.of(refusal);
                 hangUp.run();
             }
         }
@@ -54,7 +55,7 @@ final class PendingHandshakes {
     /** Registers a new connection. {@code hangUp} is called to close the connection if it is rejected. */
     Caller enter(InetAddress address, Runnable hangUp) {
         Caller caller = new Caller(address, hangUp);
-        admit(caller).ifPresent(longest -> longest.reject(LinkRefusal.CROWDED));
+        admit(caller).ifPresent(oldest -> oldest.reject(LinkRefusal.CROWDED));
         return caller;
     }
 
@@ -62,13 +63,11 @@ final class PendingHandshakes {
     private synchronized Optional<Caller> admit(Caller caller) {
         Deque<Caller> queue = peers.contains(caller.address) ? known : unknown;
         Optional<Caller> evicted = Optional.empty();
-        long neighbours = queue.stream()
+        List<Caller> sameAddress = queue.stream()
                 .filter(other -> other.address.equals(caller.address))
-                .count();
-        if (queue == unknown && neighbours >= LIMIT_PER_ADDRESS) {
-            evicted = queue.stream()
-                    .filter(other -> other.address.equals(caller.address))
-                    .findFirst();
+                .toList();
+        if (queue == unknown && sameAddress.size() >= LIMIT_PER_ADDRESS) {
+            evicted = Optional.of(sameAddress.getFirst());
         } else if (queue.size() >= LIMIT) {
             evicted = Optional.of(queue.getFirst());
         }

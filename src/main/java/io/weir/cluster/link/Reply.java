@@ -10,20 +10,13 @@ import java.nio.ByteBuffer;
  */
 record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
 
+    /** The refusals are not authenticated, so they could be forged. */
     enum Verdict {
         /** The connection is accepted. If the caller offered keys, later frames are encrypted with the chosen key. */
         TAKEN,
-        /**
-         * The answering node has none of the caller's keys, or only one of the two nodes uses encryption. This reply is
-         * not authenticated, so it could be forged.
-         */
+        /** The answering node has none of the caller's keys, or only one of the two nodes uses encryption. */
         NO_KEY,
-        /**
-         * The caller's protocol version is too old. This reply is not authenticated.
-         *
-         * <p>Protocol version 1 does not have this result code. A version 1 caller still fails the handshake, because
-         * the reply carries a newer version number.
-         */
+        /** The caller's version is too old. Version 1 lacks this code, but fails on the reply's newer version. */
         TOO_OLD
     }
 
@@ -53,13 +46,10 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
         if (version < Hello.FIRST || version > Hello.NEWEST) {
             throw new RefusedLinkException(LinkRefusal.UNKNOWN_VERSION);
         }
-        int verdict = bytes.get();
-        if (verdict < 0 || verdict >= Verdict.values().length) {
-            throw new RefusedLinkException(LinkRefusal.MALFORMED);
-        }
+        Verdict verdict = Hello.constant(Verdict.values(), bytes.get());
         long key = bytes.getLong();
         byte[] nonce = new byte[Hello.NONCE_BYTES];
         bytes.get(nonce);
-        return new Reply(version, Verdict.values()[verdict], key, nonce);
+        return new Reply(version, verdict, key, nonce);
     }
 }

@@ -3,7 +3,6 @@ package io.weir.cluster.link;
 /**
  * A connection to another cluster node, after its handshake has completed.
  *
- * @param peer the identity of the other node
  * @param key the id of the cluster key that the handshake used, or 0 without encryption
  * @param forwardSecret whether the traffic stays secret even if the cluster's key is revealed later
  */

@@ -46,9 +46,8 @@ final class SessionCipher {
         if (content.length >= LARGE_BYTES && NativeGcm.OF_THIS_HOST.isPresent()) {
             out[offset] = type;
             System.arraycopy(content, 0, out, offset + 1, content.length);
-            NativeGcm.OF_THIS_HOST
-                    .get()
-                    .seal(key.getEncoded(), nonce(frames++).getIV(), out, offset, 1 + content.length);
+            NativeGcm gcm = NativeGcm.OF_THIS_HOST.get();
+            gcm.seal(key.getEncoded(), nonce(frames++).getIV(), out, offset, 1 + content.length);
             return 1 + content.length + TAG_BYTES;
         }
         try {
@@ -69,10 +68,10 @@ final class SessionCipher {
         return opened;
     }
 
-    /** Whether the frame is a replay of one of the last {@code back} frames. */
-    boolean isReplay(byte[] sealed, int length, int back) {
+    /** Whether the frame is a replay of one of the last {@code window} frames. */
+    boolean isReplay(byte[] sealed, int length, int window) {
         byte[] out = new byte[length];
-        for (long frame = Math.max(0, frames - back); frame < frames; frame++) {
+        for (long frame = Math.max(0, frames - window); frame < frames; frame++) {
             if (open(frame, sealed, length, out) >= 0) {
                 return true;
             }
@@ -82,14 +81,13 @@ final class SessionCipher {
 
     private int open(long frame, byte[] sealed, int length, byte[] out) {
         if (length >= LARGE_BYTES && NativeGcm.OF_THIS_HOST.isPresent()) {
-            return NativeGcm.OF_THIS_HOST
-                    .get()
-                    .open(key.getEncoded(), nonce(frame).getIV(), sealed, length, out);
+            NativeGcm gcm = NativeGcm.OF_THIS_HOST.get();
+            return gcm.open(key.getEncoded(), nonce(frame).getIV(), sealed, length, out);
         }
         try {
             cipher.init(Cipher.DECRYPT_MODE, key, nonce(frame));
             return cipher.doFinal(sealed, 0, length, out, 0);
-        } catch (GeneralSecurityException notThis) {
+        } catch (GeneralSecurityException notAuthentic) {
             return -1;
         }
     }

@@ -2,13 +2,7 @@ package io.weir.cluster.link;
 
 import java.util.Optional;
 
-/**
- * The keys of a session, one for each direction. Both are empty without encryption.
- *
- * @param byCaller the cipher for frames from the caller
- * @param byCalled the cipher for frames from the called node
- * @param forwardSecret whether the traffic stays secret even if the cluster's key is revealed later
- */
+/** The ciphers of a {@link Session}, named after the sending side. Both are empty without encryption. */
 record SessionKeys(Optional<SessionCipher> byCaller, Optional<SessionCipher> byCalled, boolean forwardSecret) {
 
     private static final byte[] BY_CALLER = ClusterKey.ascii("weir link by caller");

@@ -52,34 +52,21 @@ public final class TestHandshake {
                     keyring.isEmpty() || keyring.keys().getFirst().id() == session.key());
         } catch (RefusedLinkException refused) {
             LinkRefusal refusal = refused.refusal();
-            return new Refused(
-                    refusal,
-                    refusal.words() + ": "
-                            + (refusal.advice().isEmpty()
-                                    ? "see what listens on that port, and read its log"
-                                    : refusal.advice()));
+            String advice =
+                    refusal.advice().isEmpty() ? "see what listens on that port, and read its log" : refusal.advice();
+            return new Refused(refusal, refusal.words() + ": " + advice);
         } catch (IOException failed) {
-            return new Unreachable(Dialer.why(failed));
+            return new Unreachable(Dialer.describe(failed));
         }
     }
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
-        SecureRandom random = new SecureRandom();
-        // Send the tested node's own address as our address in the handshake. If we sent this host's address, the node
-        // would try to connect back to it.
+        // Advertise the tested node's own address. Given this host's address, the node would try to connect back.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
-        return new Handshake(
-                        self,
-                        security.keyring(),
-                        security.requireForwardSecrecy(),
-                        random,
-                        () -> EphemeralKey.generate(random))
-                .call(
-                        LinkKind.CONTROL,
-                        _ -> {},
-                        atItsAddress,
-                        new BufferedInputStream(socket.getInputStream()),
-                        new BufferedOutputStream(socket.getOutputStream()));
+        var in = new BufferedInputStream(socket.getInputStream());
+        var out = new BufferedOutputStream(socket.getOutputStream());
+        return new Handshake(self, security.keyring(), security.requireForwardSecrecy(), new SecureRandom())
+                .call(LinkKind.CONTROL, _ -> {}, atItsAddress, in, out);
     }
 }

@@ -12,7 +12,6 @@ final class Transcript {
     private final MessageDigest digest = Hashes.sha256();
 
     Transcript(Hello hello, Reply reply) {
-
         digest.update(hello.bytes());
         digest.update(reply.bytes());
     }

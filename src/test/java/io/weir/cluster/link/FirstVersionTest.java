@@ -3,6 +3,7 @@ package io.weir.cluster.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.cluster.link.Identity.Capability;
 import io.weir.model.NodeId;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -17,6 +18,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -55,14 +57,9 @@ class FirstVersionTest {
                 new UUID(number, number),
                 new PeerAddress("127.0.0.1", 7946),
                 Duration.ofSeconds(number),
-                false,
                 Optional.empty(),
-                false,
-                false,
                 Identity.Standing.UNKNOWN,
-                false,
-                false,
-                false);
+                Set.of());
     }
 
     @Test
@@ -74,17 +71,17 @@ class FirstVersionTest {
                 .startsWith(first.bytes())
                 .hasSize(first.bytes().length + 2)
                 .endsWith((byte) 0b1100_1101, (byte) 1);
-        assertThat(Identity.of(present.bytes()).holdsPersistence()).isTrue();
-        assertThat(Identity.of(first.bytes()).holdsPersistence()).isFalse();
-        assertThat(Identity.of(present.bytes()).readsCloseFlags()).isTrue();
-        assertThat(Identity.of(first.bytes()).readsCloseFlags()).isFalse();
-        assertThat(Identity.of(present.bytes()).holdsSplices()).isTrue();
-        assertThat(Identity.of(first.bytes()).holdsSplices()).isFalse();
-        assertThat(Identity.of(present.bytes()).holdsSources()).isTrue();
+        assertThat(Identity.of(present.bytes()).has(Capability.PERSISTENCE)).isTrue();
+        assertThat(Identity.of(first.bytes()).has(Capability.PERSISTENCE)).isFalse();
+        assertThat(Identity.of(present.bytes()).has(Capability.CLOSE_FLAGS)).isTrue();
+        assertThat(Identity.of(first.bytes()).has(Capability.CLOSE_FLAGS)).isFalse();
+        assertThat(Identity.of(present.bytes()).has(Capability.SPLICING)).isTrue();
+        assertThat(Identity.of(first.bytes()).has(Capability.SPLICING)).isFalse();
+        assertThat(Identity.of(present.bytes()).has(Capability.SOURCE_NAT)).isTrue();
         byte[] second = present.bytes();
         second[second.length - 2] = 1;
         assertThat(Identity.of(second))
-                .extracting(Identity::holdsSplices, Identity::holdsSources)
+                .extracting(node -> node.has(Capability.SPLICING), node -> node.has(Capability.SOURCE_NAT))
                 .containsExactly(true, false);
     }
 
@@ -100,8 +97,8 @@ class FirstVersionTest {
         for (String second : List.of("", "00", "fe", "0001")) {
             assertThat(Identity.of(HexFormat.of().parseHex(earlier + second)))
                     .as("second byte: %s", second)
-                    .returns(false, Identity::holdsCrossFamily)
-                    .returns(true, Identity::readsCloseFlags)
+                    .returns(false, node -> node.has(Capability.CROSS_FAMILY))
+                    .returns(true, node -> node.has(Capability.CLOSE_FLAGS))
                     .returns(standing, Identity::standing);
         }
         for (String second : List.of("01", "ff", "01ff")) { // later versions may add bits and fields
@@ -117,18 +114,7 @@ class FirstVersionTest {
                 IntStream.range(0, 500).boxed().toList(),
                 IntStream.range(7, 500).boxed().toList());
         Identity present = new Identity(
-                first.node(),
-                first.boot(),
-                first.address(),
-                first.age(),
-                true,
-                Optional.of("h".repeat(64)),
-                true,
-                true,
-                standing,
-                true,
-                true,
-                true);
+                first.node(), first.boot(), first.address(), first.age(), Optional.of("h".repeat(64)), standing);
 
         assertThat(present.bytes()).startsWith(first.bytes()).hasSizeLessThan(900);
         assertThat(Identity.of(present.bytes())).isEqualTo(present);

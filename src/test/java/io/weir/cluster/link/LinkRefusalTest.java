@@ -41,7 +41,7 @@ class LinkRefusalTest {
         logger.addAppender(appender);
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
         pair.called.writer().write(EncryptedFrame.ask());
-        try (var _ = new DialedConnection(SocketChannel.open(), pair.caller, new LinkRefusals(System::nanoTime))) {
+        try (var _ = new DialedConnection(SocketChannel.open(), pair.caller, new LinkRefusals())) {
             assertThat(lines.poll(10, TimeUnit.SECONDS)).startsWith("cluster: called at 127.0.0.1:7946 does not use");
         } finally {
             logger.detachAppender(appender);

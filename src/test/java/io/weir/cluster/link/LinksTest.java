@@ -107,7 +107,9 @@ class LinksTest extends LinksFixture {
             }
             from.use(new LinkSecurity(next, false));
             Optional<Long> first = Optional.of(next.keys().getFirst().id());
-            Await.until("the link uses the first key", () -> link.key().equals(first));
+            Await.until(
+                    "the link uses the first key",
+                    () -> link.session().map(Session::key).equals(first));
         }
         to.use(new LinkSecurity(Pair.TWO, false));
         assertThat(link.offer(number(sent++))).isTrue();

@@ -75,7 +75,7 @@ final class Pair {
 
     static Handshake handshake(Identity self, Keyring keyring, boolean requireForwardSecrecy) {
         SecureRandom random = new SecureRandom();
-        return new Handshake(self, keyring, requireForwardSecrecy, random, () -> EphemeralKey.generate(random));
+        return new Handshake(self, keyring, requireForwardSecrecy, random);
     }
 
     interface Work {
