@@ -21,10 +21,7 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    /**
-     * The ABI's hash. It does not cover enum service_flag, so adding a flag does not change the hash. That is safe,
-     * because older versions ignore unknown flags.
-     */
+    /** Leaves out enum service_flag, so a new flag keeps the hash. That is safe: older versions ignore such flags. */
     private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)
@@ -33,10 +30,8 @@ public final class AbiCheck {
     private AbiCheck() {}
 
     /**
-     * Compares the BTF of a BPF object with this build. The BTF contains all of the object's maps, but only the structs
-     * and enums that the object uses.
-     *
-     * @return the structs, enums and maps that differ or that this build does not know
+     * Returns the structs, enums and maps of a BPF object that differ from this build's, or that this build does not
+     * know. An object's BTF contains all of its maps, but only the structs and enums that it uses.
      */
     static List<String> differences(Btf types) {
         return describe(types).entrySet().stream()
@@ -61,10 +56,7 @@ public final class AbiCheck {
         return HASH;
     }
 
-    /**
-     * Describes each type as text. Do not change the format: the directory of the pinned maps is named after a hash of
-     * this text.
-     */
+    /** Describes each type as text. Do not change the format, because the text's hash names the pinned maps. */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

@@ -2,6 +2,7 @@ package io.weir.dataplane.abi;
 
 import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
+import java.util.Optional;
 
 /** Converts addresses to and from four 32-bit words in network byte order. IPv4 uses only the first word. */
 public final class Addresses {
@@ -29,6 +30,11 @@ public final class Addresses {
 
     public static IpAddress read(MemorySegment struct, Field field, Field family) {
         return read(struct, field, family(family.getInt(struct)));
+    }
+
+    /** Reads an address that may be unset. An unset address has the family 0. */
+    public static Optional<IpAddress> find(MemorySegment struct, Field field, Field family) {
+        return family.get(struct) == Abi.FAMILY_ANY ? Optional.empty() : Optional.of(read(struct, field, family));
     }
 
     public static IpAddress read(MemorySegment struct, Field field, IpAddress.Family family) {

@@ -45,7 +45,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public long get(MemorySegment struct, int index) {
-        long at = place(index);
+        long at = offset(index);
         return switch (width) {
             case 1 -> struct.get(ValueLayout.JAVA_BYTE, at) & 0xffL;
             case 2 -> ordered(struct.get(SHORT, at) & 0xffffL);
@@ -56,13 +56,11 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     /**
-     * Reads this field from a byte array. This is several times faster than reading a memory segment, because Weir runs
-     * without the JVM's optimizing JIT compiler (C2).
-     *
-     * @param struct the offset of the struct in the array
+     * Reads this field from the struct at offset {@code struct} of a byte array. This is several times faster than
+     * reading a memory segment, because Weir runs without the JVM's optimizing JIT compiler (C2).
      */
     public long get(byte[] bytes, int struct, int index) {
-        int at = struct + place(index);
+        int at = struct + offset(index);
         return switch (width) {
             case 1 -> bytes[at] & 0xffL;
             case 2 -> ordered((short) SHORTS.get(bytes, at) & 0xffffL);
@@ -78,7 +76,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(byte[] struct, int index, long value) {
-        int at = place(index);
+        int at = offset(index);
         switch (width) {
             case 1 -> struct[at] = (byte) value;
             case 2 -> SHORTS.set(struct, at, (short) ordered(value));
@@ -93,7 +91,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(MemorySegment struct, int index, long value) {
-        long at = place(index);
+        long at = offset(index);
         switch (width) {
             case 1 -> struct.set(ValueLayout.JAVA_BYTE, at, (byte) value);
             case 2 -> struct.set(SHORT, at, (short) ordered(value));
@@ -112,10 +110,11 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public MemorySegment slice(MemorySegment struct, int index) {
-        return struct.asSlice(place(index), width);
+        return struct.asSlice(offset(index), width);
     }
 
-    private int place(int index) {
+    /** Returns the offset of an array element in the struct, in bytes. */
+    public int offset(int index) {
         return index == 0 ? offset : offset + Objects.checkIndex(index, count) * width;
     }
 }

@@ -70,10 +70,7 @@ public final class FlowAbi {
         public static final Field VIP = LAYOUT.field("vip");
         public static final Field TARGET = LAYOUT.field("target");
 
-        /**
-         * The flow's index in the flow table. The BPF command {@code ORDER_READ} returns it in the padding field. In
-         * all other uses of this struct, the field holds no index.
-         */
+        /** The flow's index in the flow table. Only the answer to {@code ORDER_READ} has it, in the padding. */
         static final Field PLACE = LAYOUT.field("pad");
 
         private FlowAddresses() {}

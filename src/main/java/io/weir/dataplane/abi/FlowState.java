@@ -35,15 +35,8 @@ public enum FlowState {
      */
     public boolean isHalfOpen() {
         return switch (this) {
-            case SYN_SENT,
-                    SYN_RECEIVED,
-                    PICKED_UP,
-                    UDP_NEW,
-                    UDP_ANSWERED,
-                    PICKED_UP_FIN,
-                    GUEST,
-                    GUEST_CLOSING,
-                    PER_DATAGRAM -> true;
+            case SYN_SENT, SYN_RECEIVED, PICKED_UP, PICKED_UP_FIN, GUEST, GUEST_CLOSING -> true;
+            case UDP_NEW, UDP_ANSWERED, PER_DATAGRAM -> true;
             case NONE, ESTABLISHED, CLOSING, REPLACED, SHADOWED, SILENT -> false;
         };
     }

@@ -19,12 +19,7 @@ public record Jiffies(int hz) {
     private static final long MILLIS = 1000;
     private static final long WORD = 0xffffffffL;
 
-    /**
-     * Derives the tick rate from simultaneous readings of jiffies and the monotonic clock.
-     *
-     * @param jiffies the low 32 bits of jiffies
-     * @param nanos the monotonic clock
-     */
+    /** Derives the tick rate from simultaneous readings of the low 32 bits of jiffies and of the monotonic clock. */
     public static Jiffies at(long jiffies, long nanos) {
         int best = POSSIBLE[0];
         long least = Long.MAX_VALUE;
@@ -70,10 +65,7 @@ public record Jiffies(int hz) {
         return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
     }
 
-    /**
-     * Returns {@code now - then}, but at least 0. {@code then} can be the later time, because a packet may update that
-     * timestamp after {@code now} was read.
-     */
+    /** Returns {@code now - then}, but at least 0, because a packet may update a timestamp after the clock is read. */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));
     }

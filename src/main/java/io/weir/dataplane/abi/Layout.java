@@ -10,20 +10,14 @@ import java.util.Optional;
 /** The compiled layout of a C struct in {@code bpf/abi/abi.h}. The size is in bytes. */
 public record Layout(String name, int size, List<Field> fields) {
 
-    public Layout {
-        fields = List.copyOf(fields);
-    }
-
     /** @throws DataplaneException if the compiled data path has no such struct */
     public static Layout of(String name) {
         return Abi.TYPES.struct(name).map(Layout::of).orElseThrow(() -> missing("struct " + name));
     }
 
     public static Layout of(Btf.Struct compiled) {
-        return new Layout(
-                compiled.name(),
-                compiled.size(),
-                compiled.fields().stream().map(Field::of).toList());
+        List<Field> fields = compiled.fields().stream().map(Field::of).toList();
+        return new Layout(compiled.name(), compiled.size(), fields);
     }
 
     /** @throws DataplaneException if the compiled struct has no such field */

@@ -35,11 +35,7 @@ public final class NodeAbi {
 
     private NodeAbi() {}
 
-    /**
-     * Builds a key of the map {@code local_macs}.
-     *
-     * @param mac the six bytes of the MAC address, with the first in the lowest byte
-     */
+    /** Builds a key of the map {@code local_macs}. The first byte of the address is the lowest byte of {@code mac}. */
     public static long localMacKey(int interfaceIndex, long mac) {
         return mac | (long) interfaceIndex << 48;
     }

@@ -2,7 +2,6 @@ package io.weir.dataplane.abi;
 
 import io.weir.model.Cluster;
 import io.weir.model.Settings;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -24,12 +23,12 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
 
     private static final int MIN_BUCKETS = 256;
     private static final int MIN_PORT_SETS = 8192;
-    private static final int TOTALS_LATER = 65536;
+    private static final int RESERVED_TOTALS = 65536;
 
     /** Caps the size of the session persistence map, because each entry costs 16 bytes even while it is unused. */
-    private static final int MAX_STORED = 1 << 20;
+    private static final int MAX_PERSISTENCE = 1 << 20;
 
-    private static final int MIN_STORED = 1 << 14;
+    private static final int MIN_PERSISTENCE = 1 << 14;
 
     public Sizes {
         if (maxConnections < 1 || maxConnections > 100_000_000) {
@@ -73,15 +72,12 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
 
     /** Returns {@code max_entries} for a map whose size depends on the connection limit, and empty for other maps. */
     public Optional<Integer> of(String map) {
-        return Optional.ofNullable(Map.of(
-                        MapShape.FLOWS,
-                        buckets(),
-                        MapShape.PERSISTENCE,
-                        Math.clamp(maxConnections, MIN_STORED, MAX_STORED),
-                        MapShape.ROUTE_MARKS,
-                        buckets() << StoredFlow.WAY_BITS,
-                        MapShape.TOTALS,
-                        totals ? maxConnections : Math.min(maxConnections, TOTALS_LATER))
-                .get(map));
+        return switch (map) {
+            case MapShape.FLOWS -> Optional.of(buckets());
+            case MapShape.PERSISTENCE -> Optional.of(Math.clamp(maxConnections, MIN_PERSISTENCE, MAX_PERSISTENCE));
+            case MapShape.ROUTE_MARKS -> Optional.of(buckets() << StoredFlow.WAY_BITS);
+            case MapShape.TOTALS -> Optional.of(totals ? maxConnections : Math.min(maxConnections, RESERVED_TOTALS));
+            default -> Optional.empty();
+        };
     }
 }

@@ -38,10 +38,7 @@ public final class StoredFlow {
         start = -WAYS.width();
     }
 
-    /**
-     * Loads the record that the data path returned for a read command ({@code ORDER_READ}). Returns false if the data
-     * path did not find the flow.
-     */
+    /** Loads the answer to an {@code ORDER_READ} command. Returns false if the data path did not find the flow. */
     public boolean loadAnswer(byte[] answer) {
         System.arraycopy(answer, 0, bucket, 0, answer.length);
         start = 0;
@@ -61,12 +58,7 @@ public final class StoredFlow {
         return false;
     }
 
-    /**
-     * Visits the records of a bucket, which is given as a key and value of the flow table.
-     *
-     * @param visitor returns false to stop
-     * @return false if the visitor stopped
-     */
+    /** Visits the records of one bucket of the flow table. Stops and returns false if the visitor returns false. */
     public boolean each(MemorySegment key, MemorySegment bucket, Predicate<StoredFlow> visitor) {
         load(key.get(ValueLayout.JAVA_INT, 0), bucket);
         while (next()) {
@@ -159,11 +151,7 @@ public final class StoredFlow {
         return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
     }
 
-    /**
-     * Returns the flow's source NAT address and port; empty if the flow has no source NAT.
-     *
-     * @param addresses returns the address at an index of the BPF map {@code sources}. The flow stores only the index
-     */
+    /** Returns the source NAT address and port, if any. {@code addresses} resolves keys of the map {@code sources}. */
     public Optional<TranslatedSource> source(IntFunction<IpAddress> addresses) {
         int mode = getByte(FlowAbi.Flow.MODE);
         if ((mode & FlowAbi.MODE_FULL_NAT) == 0) {

@@ -14,52 +14,44 @@ public final class VipFilter {
 
     private static final int BITS = 128;
 
-    private final int[] words = new int[BITS / Integer.SIZE];
+    private final int[] words;
 
-    private VipFilter() {}
+    /** Restores a filter from the 32-bit words of {@code settings.no_vips}. */
+    public VipFilter(int... words) {
+        this.words = words.clone();
+    }
 
     /** Creates a filter for these listener addresses. An empty Optional stands for any address. */
     public static VipFilter of(Collection<Optional<IpAddress>> listeners) {
-        VipFilter filter = new VipFilter();
+        VipFilter filter = new VipFilter(new int[BITS / Integer.SIZE]);
         Arrays.fill(filter.words, -1);
         listeners.forEach(filter::add);
         return filter;
     }
 
-    /** Restores a filter from the 32-bit words of {@code settings.no_vips}. */
-    public static VipFilter ofWords(int... words) {
-        VipFilter filter = new VipFilter();
-        System.arraycopy(words, 0, filter.words, 0, words.length);
-        return filter;
-    }
-
     /** Adds the address of a listener. An empty Optional stands for any address. */
     public void add(Optional<IpAddress> listener) {
-        listener.ifPresentOrElse(
-                address -> {
-                    int bit = sum(address);
-                    words[bit / Integer.SIZE] &= ~(1 << bit % Integer.SIZE);
-                },
-                () -> Arrays.fill(words, 0));
+        if (listener.isEmpty()) {
+            Arrays.fill(words, 0);
+        } else {
+            int bit = hash(listener.get());
+            words[bit / Integer.SIZE] &= ~(1 << bit % Integer.SIZE);
+        }
     }
 
     public int word(int index) {
         return words[index];
     }
 
-    public int words() {
-        return words.length;
-    }
-
     public boolean isEmpty() {
         return Arrays.stream(words).allMatch(word -> word == 0);
     }
 
-    private static int sum(IpAddress address) {
-        int sum = 0;
+    private static int hash(IpAddress address) {
+        int hash = 0;
         for (byte part : address.bytes()) {
-            sum ^= part;
+            hash ^= part;
         }
-        return sum & (BITS - 1);
+        return hash & (BITS - 1);
     }
 }

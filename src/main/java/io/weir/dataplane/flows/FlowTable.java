@@ -26,11 +26,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
+/** Reads the kernel's flow table. */
 public final class FlowTable {
 
     /** The number of buckets that are read at once. Together they take 270 KB, and stay in a core's cache. */
@@ -49,7 +51,7 @@ public final class FlowTable {
     public FlowTable(Function<String, BpfMap> maps, SettingsTable settings, Optional<BpfMap> marks) {
         this.maps = maps;
         this.jiffies = settings.jiffies();
-        this.countsTraffic = settings.parameters(jiffies).totals();
+        this.countsTraffic = settings.parameters().totals();
         this.marks = marks;
     }
 
@@ -77,17 +79,11 @@ public final class FlowTable {
         }
     }
 
-    /**
-     * Visits all records of a flow table, including half-open flows and flows replicated from peers.
-     *
-     * @param visitor returns false to stop
-     */
+    /** Visits all records, including half-open flows and peers' replicas, until the visitor returns false. */
     public static void walkRecords(BpfMap table, Predicate<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();
         try (MapSlices slices = slices(table)) {
-            while (slices.hasNext()) {
-                slices.next((key, bucket) -> record.each(key, bucket, visitor));
-            }
+            slices.walk((key, bucket) -> record.each(key, bucket, visitor));
         }
     }
 
@@ -99,7 +95,7 @@ public final class FlowTable {
             FlowState state = stored.state();
             if (stored.isOpen() || (state != FlowState.SILENT && state != FlowState.REPLACED)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
-                oldest.merge(stored.proxy(), age, (one, other) -> one.compareTo(other) > 0 ? one : other);
+                oldest.merge(stored.proxy(), age, BinaryOperator.maxBy(Duration::compareTo));
             }
             return true;
         });
@@ -113,10 +109,7 @@ public final class FlowTable {
         });
     }
 
-    /**
-     * Returns the source addresses that flows use for NAT or tunnels. Each address is given as its key in the BPF map
-     * {@code sources}.
-     */
+    /** Returns the source addresses that flows use for NAT or tunnels, as keys of the BPF map {@code sources}. */
     public static Set<Integer> sourceNumbers(BpfMap table) {
         Set<Integer> numbers = new HashSet<>();
         walkRecords(table, stored -> {

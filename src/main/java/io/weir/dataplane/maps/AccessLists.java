@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.maps;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.Addresses;
@@ -11,15 +10,12 @@ import io.weir.engine.image.AccessList;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 
 /**
- * The map {@code access_lists}. A list is written completely before a listener refers to it. It is removed only after
- * all listeners have stopped using it. So a client is checked against the old list or the new one, never a partial
- * list.
+ * The map {@code access_lists}. A list is written completely before a listener refers to it, and removed only after all
+ * listeners have stopped using it. So a client is never checked against a partial list.
  */
 final class AccessLists {
     private static final int SCOPE_BITS = Byte.SIZE * (AccessKey.CLIENT.offset() - AccessKey.LIST.offset());
@@ -68,13 +64,7 @@ final class AccessLists {
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (written.retainAll(used) || !isComplete) {
-            List<byte[]> unused = new ArrayList<>();
-            map.forEach((key, _) -> {
-                if (!used.contains(read(key, AccessKey.LIST))) {
-                    unused.add(key.toArray(JAVA_BYTE));
-                }
-            });
-            unused.forEach(bytes -> map.remove(MemorySegment.ofArray(bytes)));
+            map.removeIf((key, _) -> !used.contains(read(key, AccessKey.LIST)));
         }
         written.addAll(used);
     }

@@ -25,7 +25,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,18 +58,6 @@ public final class BpfObjects implements AutoCloseable {
     /** The BPF objects whose programs are loaded on demand. Loading is slow, and a host needs only a few of them. */
     private static final Set<String> ON_DEMAND = Set.of(XDP_OBJECT, HELLO_OBJECT);
 
-    private static final Map<String, List<String>> PROGRAMS = Map.of(
-            XDP_OBJECT,
-            List.of(XDP, XDP_LOCAL, XDP_GENERIC),
-            "weir_tc",
-            List.of(INGRESS, EGRESS, WAIT, EXPLAIN),
-            "weir_expire",
-            List.of(EXPIRE),
-            "weir_order",
-            List.of(ORDER),
-            HELLO_OBJECT,
-            List.of(HELLO, TICK));
-
     private static final Set<Integer> TEMPORARY_ERRORS = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
@@ -79,7 +66,7 @@ public final class BpfObjects implements AutoCloseable {
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
     private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
-    private final Map<String, Verification> programs = new HashMap<>();
+    private final Map<String, CompletableFuture<BpfProgram>> programs = new HashMap<>();
     private final Map<String, String> refusals = new HashMap<>();
     private final Object opening = new Object();
     private final ObjectFiles files;
@@ -112,11 +99,7 @@ public final class BpfObjects implements AutoCloseable {
         }
     }
 
-    /**
-     * Waits for the programs that every host needs.
-     *
-     * @throws KernelException with the verifier's text if the kernel refuses one
-     */
+    /** Waits for the programs that every host needs. Throws like {@link #program} if the kernel refuses one. */
     public void awaitPrograms() {
         alwaysNeeded().forEach(this::program);
     }
@@ -152,10 +135,12 @@ public final class BpfObjects implements AutoCloseable {
      */
     public synchronized BpfProgram program(String name) {
         try {
-            return verification(name).program();
-        } catch (KernelException refused) {
-            programs.remove(name); // do not cache the failure, because it may be a temporary lack of memory
-            throw refused;
+            return verification(name).join();
+        } catch (CompletionException failed) {
+            if (failed.getCause() instanceof KernelException) {
+                programs.remove(name); // do not cache the failure, because it may be a temporary lack of memory
+            }
+            throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
         }
     }
 
@@ -183,7 +168,11 @@ public final class BpfObjects implements AutoCloseable {
         verification(name);
     }
 
-    private Verification verification(String name) {
+    /**
+     * Loads each program on its own thread, so that the kernel verifies programs in parallel. A new thread inherits the
+     * caller's Linux capabilities, which a thread from a pool might lack.
+     */
+    private CompletableFuture<BpfProgram> verification(String name) {
         if (isClosed) {
             throw new IllegalStateException("cannot load program " + name + ": the data path is closed");
         }
@@ -193,23 +182,31 @@ public final class BpfObjects implements AutoCloseable {
                     .findFirst()
                     .orElseThrow(() -> new IllegalArgumentException("there is no program " + name));
             createMaps(object);
-            return new Verification(() -> load(
-                    object, Optional.of(name), loaded -> loaded.program(name).loaded()));
+            Function<BpfObject, BpfProgram> extract =
+                    loaded -> loaded.program(name).loaded();
+            return CompletableFuture.supplyAsync(
+                    () -> load(object, Optional.of(name), extract),
+                    Thread.ofPlatform().name("weir-verify").daemon()::start);
         });
     }
 
     /**
-     * Starts the BPF timer that removes expired flows. Call this whenever the programs have been loaded, even if the
-     * timer is already running. Otherwise the timer keeps calling the old program.
-     *
-     * @throws KernelException if the timer cannot be started
+     * Starts the BPF timer that removes expired flows. Call this whenever the programs have been loaded, because a
+     * running timer would keep calling the old program.
      */
     public void startExpiry() {
         armExpiryTimer(program(EXPIRE)::run, LockSupport::parkNanos);
     }
 
     private static List<String> programs(String object) {
-        return PROGRAMS.getOrDefault(object, List.of());
+        return switch (object) {
+            case XDP_OBJECT -> List.of(XDP, XDP_LOCAL, XDP_GENERIC);
+            case "weir_tc" -> List.of(INGRESS, EGRESS, WAIT, EXPLAIN);
+            case "weir_expire" -> List.of(EXPIRE);
+            case "weir_order" -> List.of(ORDER);
+            case HELLO_OBJECT -> List.of(HELLO, TICK);
+            default -> List.of();
+        };
     }
 
     /** Creates any missing maps of a BPF object. The object's programs are loaded later. */
@@ -231,11 +228,7 @@ public final class BpfObjects implements AutoCloseable {
         }
     }
 
-    /**
-     * Loads a BPF object file, calls {@code extract} on the object, and closes the object.
-     *
-     * @param wanted the name of the only program to load; empty to load no program
-     */
+    /** Loads an object file with only the program {@code wanted}, if any. Closes the object after {@code extract}. */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {
         try {
             return load(name, UnaryOperator.identity(), wanted, extract);
@@ -279,20 +272,23 @@ public final class BpfObjects implements AutoCloseable {
     @Override
     public synchronized void close() {
         isClosed = true;
-        programs.values().forEach(Verification::close);
+        // Wait for programs that are still loading, because they need the maps.
+        for (CompletableFuture<BpfProgram> program : programs.values()) {
+            if (program.handle((_, failed) -> failed == null).join()) {
+                program.join().close();
+            }
+        }
         maps.values().forEach(BpfMap::close);
         programs.clear();
         maps.clear();
     }
 
     /**
-     * Starts the BPF timer that removes expired flows, and retries after temporary errors. A BPF program starts the
-     * timer, and that program is not allowed to block. So it fails temporarily if no memory is free right now, or if
-     * the timer is running on another CPU.
+     * Retries after temporary errors. The BPF program that arms the timer may not block, so it fails if no memory is
+     * free right now, or if the timer is running on another CPU.
      *
-     * @param arm runs the BPF program that arms the timer, and returns 0 or an errno
+     * @param arm runs that program, and returns 0 or an errno
      * @param pause waits for a number of nanoseconds
-     * @throws KernelException with the last errno
      */
     static void armExpiryTimer(IntSupplier arm, LongConsumer pause) {
         int error = arm.getAsInt();
@@ -302,41 +298,6 @@ public final class BpfObjects implements AutoCloseable {
         }
         if (error != 0) {
             throw new KernelException("starting the expiry timer", error);
-        }
-    }
-
-    /**
-     * Loads a BPF program on its own thread. The kernel's verifier runs on the loading thread, so separate threads let
-     * several programs be verified in parallel.
-     */
-    private static final class Verification implements AutoCloseable {
-
-        private final CompletableFuture<BpfProgram> loaded;
-
-        /**
-         * Loads the program on a new thread, because a new thread inherits the caller's Linux capabilities. A thread
-         * from a pool might lack those capabilities.
-         */
-        Verification(Supplier<BpfProgram> load) {
-            this.loaded = CompletableFuture.supplyAsync(
-                    load, Thread.ofPlatform().name("weir-verify").daemon()::start);
-        }
-
-        /** Waits until the program is loaded, and rethrows any exception from loading it. */
-        BpfProgram program() {
-            try {
-                return loaded.join();
-            } catch (CompletionException failed) {
-                throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
-            }
-        }
-
-        /** Waits for loading to finish, and closes the program. Only then may the caller close the program's maps. */
-        @Override
-        public void close() {
-            if (loaded.handle((_, failed) -> failed == null).join()) {
-                program().close();
-            }
         }
     }
 }

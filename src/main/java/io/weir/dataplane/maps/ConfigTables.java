@@ -1,6 +1,5 @@
 package io.weir.dataplane.maps;
 
-import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.engine.image.Image;
@@ -33,7 +32,6 @@ public final class ConfigTables implements AutoCloseable {
     private final AccessLists access;
     private final ProxyTable proxies;
     private final LoadTable loads;
-    private final Jiffies jiffies;
 
     /** Whether map entries may have become unused, because a listener has changed since the last {@link #tidy}. */
     private boolean mayHaveUnused;
@@ -47,8 +45,7 @@ public final class ConfigTables implements AutoCloseable {
         this.targets = new TargetTable(maps);
         this.slots = new SlotTable(maps);
         this.services = new ServiceTable(maps, sources);
-        this.names =
-                new SniTable(maps.apply(MapShape.SNI_ROUTES), maps.apply(MapShape.HELLO_COUNTS), services::proxies);
+        this.names = new SniTable(maps, services::proxies);
         this.ports = new PortTable(maps.apply(MapShape.PORTS));
         this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
         this.guards = new GuardTables(maps.apply(MapShape.TARGET_HOSTS), maps.apply(MapShape.CLIENT_LINKS));
@@ -56,7 +53,6 @@ public final class ConfigTables implements AutoCloseable {
         this.access = new AccessLists(maps.apply(MapShape.ACCESS_LISTS));
         this.proxies = new ProxyTable(maps.apply(MapShape.PROXY_OPTIONS), settings);
         this.loads = new LoadTable(maps.apply(MapShape.LOADS));
-        this.jiffies = settings.jiffies();
         this.connections = new ConnectionTable(
                 maps, services::proxies, () -> targets.read().keySet());
     }
@@ -91,14 +87,12 @@ public final class ConfigTables implements AutoCloseable {
         mayHaveUnused = false;
     }
 
-    private void removeUnused(boolean isKnown) {
+    private void removeUnused(boolean isComplete) {
         Collection<Image.Service> used = services.services().values();
-        access.retain(
-                used.stream()
-                        .map(service -> service.options().access().id())
-                        .filter(id -> id != 0)
-                        .collect(Collectors.toSet()),
-                isKnown);
+        Set<Long> lists = new HashSet<>();
+        used.forEach(service -> lists.add(service.options().access().id()));
+        lists.remove(0L); // the id of listeners without an access list
+        access.retain(lists, isComplete);
         proxies.retain(used.stream().map(Image.Service::proxy).collect(Collectors.toSet()));
     }
 
@@ -139,21 +133,21 @@ public final class ConfigTables implements AutoCloseable {
                 routes,
                 ports.read(),
                 hooks,
-                settings.parameters(jiffies).with(guards.links(), loads.limits(), retiring.read()));
+                settings.parameters().with(guards.links(), loads.limits(), retiring.read()));
     }
 
     /** Applies a write to the maps. {@link Write.Attach} and {@link Write.Detach} are not allowed. */
     public void apply(Write write) {
         switch (write) {
             case Write.PutTarget put -> {
-                connections.forgetGone();
+                connections.cleanUp();
                 targets.put(put.index(), put.endpoint());
                 guards.put(put.index(), put.endpoint());
             }
             case Write.RemoveTarget remove -> {
                 targets.remove(remove.index(), remove.endpoint());
                 guards.remove(remove.index());
-                connections.noteGone();
+                connections.noteRemoval();
             }
             case Write.PutSlots put -> slots.put(put.slice(), put.slots());
             case Write.PutGroup put -> slots.put(put.group(), put.slice());
@@ -166,8 +160,8 @@ public final class ConfigTables implements AutoCloseable {
             }
             case Write.RemoveService remove -> {
                 services.remove(remove.key());
-                connections.noteGone();
-                names.noteListenerGone();
+                connections.noteRemoval();
+                names.noteListenerRemoved();
                 mayHaveUnused = true;
             }
             case Write.PutRoute put -> services.put(put.key(), put.route());
@@ -179,7 +173,7 @@ public final class ConfigTables implements AutoCloseable {
                 guards.putLinks(put.parameters().guarded());
                 retiring.put(put.parameters().retiring());
                 loads.putLimits(put.parameters().maxConnections());
-                settings.write(put.parameters(), jiffies);
+                settings.write(put.parameters());
             }
             case Write.Attach _, Write.Detach _ ->
                 throw new IllegalArgumentException(write + " is not a write to a map");

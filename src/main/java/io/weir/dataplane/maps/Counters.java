@@ -12,6 +12,7 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.abi.TargetAbi.ConnectionCounts;
 import io.weir.dataplane.abi.TargetAbi.ConnectionKey;
 import io.weir.dataplane.abi.TargetAbi.TargetCounters;
@@ -23,7 +24,6 @@ import io.weir.linux.bpf.MapSlices;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
@@ -38,17 +38,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** The data path's counters, summed over all CPUs. */
-public final class Counters implements DataPathCounts {
+/** The data path's counters, summed over all CPUs. The caller closes the maps. */
+public record Counters(Function<String, BpfMap> maps) implements DataPathCounts {
 
     private static final int TARGETS_PER_BATCH = 128;
-
-    private final Function<String, BpfMap> maps;
-
-    /** @param maps looks up a map by name; the caller closes the maps */
-    public Counters(Function<String, BpfMap> maps) {
-        this.maps = maps;
-    }
+    private static final Tally NO_HANDSHAKES = new Tally(0, 0, 0, 0, 0, 0);
 
     /** The counters of a target since it was added. {@code open} is its current number of open connections. */
     public record TargetCounts(
@@ -74,10 +68,7 @@ public final class Counters implements DataPathCounts {
         }
     }
 
-    /**
-     * The statistics of the BPF timer that removes expired flows. Totals count from the creation of the timer's BPF
-     * map.
-     */
+    /** The statistics of the BPF timer that removes expired flows, since the timer's map was created. */
     public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
 
     /** Returns how many packets needed special handling, by reason. Reasons with a count of 0 are omitted. */
@@ -105,9 +96,10 @@ public final class Counters implements DataPathCounts {
 
     public TargetCounts target(int index) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        byte[] value = map.get(index).toArray(ValueLayout.JAVA_BYTE);
         return counts(
                 map,
-                map.get(index).toArray(ValueLayout.JAVA_BYTE),
+                value,
                 PoolAbi.Load.ACTIVE.getInt(maps.apply(MapShape.LOADS).get(index)));
     }
 
@@ -130,13 +122,27 @@ public final class Counters implements DataPathCounts {
         });
     }
 
-    private void forEachCpu(Set<Integer> indices, BiConsumer<Integer, MemorySegment> visitor) {
+    /**
+     * Visits a per-proxy field of the targets' counters, once for each CPU. A target has slots for only a few proxies.
+     * Returns true if a target's slots are full: the map {@code connections} then counts the further proxies.
+     */
+    private boolean forEachProxySlot(Set<Integer> indices, Field field, BiConsumer<Place, MemorySegment> visitor) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
-        read(map, indices, (index, value) -> {
+        int slots = TargetCounters.PROXIES.count();
+        BitSet usedSlots = new BitSet();
+        read(map, indices, (target, value) -> {
             for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                visitor.accept(index, cpuSlice(map, value, cpu));
+                MemorySegment counters = cpuSlice(map, value, cpu);
+                for (int slot = 0; slot < slots; slot++) {
+                    int proxy = (int) TargetCounters.PROXIES.get(counters, slot);
+                    if (proxy != 0) {
+                        visitor.accept(new Place(proxy, target), field.slice(counters, slot));
+                        usedSlots.set(slot);
+                    }
+                }
             }
         });
+        return usedSlots.get(slots - 1);
     }
 
     /** Reads elements of an array in batches, because a system call for each of 16,000 targets is slow. */
@@ -144,26 +150,47 @@ public final class Counters implements DataPathCounts {
         BitSet wanted = new BitSet();
         indices.forEach(wanted::set);
         try (MapSlices slices = array.slices(Math.clamp(wanted.length(), 1, TARGETS_PER_BATCH))) {
-            while (slices.hasNext()) {
-                slices.next((key, value) -> {
-                    int index = key.get(JAVA_INT, 0);
-                    if (wanted.get(index)) {
-                        visitor.accept(index, value);
-                    }
-                    return index + 1 < wanted.length();
-                });
-            }
+            slices.walk((key, value) -> {
+                int index = key.get(JAVA_INT, 0);
+                if (wanted.get(index)) {
+                    visitor.accept(index, value);
+                }
+                return index + 1 < wanted.length();
+            });
         }
     }
 
     public Map<Integer, Reading> tallies(Set<Integer> indices) {
-        HandshakeCounters handshakes = new HandshakeCounters();
-        forEachCpu(indices, handshakes::addSlots);
-        handshakes.addProxiesWithoutSlot(maps);
+        Map<Integer, Map<Integer, Tally>> handshakes = new HashMap<>();
+        BiConsumer<Place, MemorySegment> add = (place, counts) -> {
+            Map<Integer, Tally> byProxy = handshakes.computeIfAbsent(place.target(), _ -> new HashMap<>());
+            byProxy.put(place.proxy(), addHandshakes(byProxy.getOrDefault(place.proxy(), NO_HANDSHAKES), counts));
+        };
+        if (forEachProxySlot(indices, TargetCounters.PROXY_HANDSHAKES, add)) {
+            BpfMap pairs = maps.apply(MapShape.CONNECTIONS); // a large map, so it is read only if needed
+            pairs.forEach((key, value) -> {
+                for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
+                    add.accept(place(key), ConnectionCounts.HANDSHAKES.slice(cpuSlice(pairs, value, cpu), 0));
+                }
+            });
+        }
         Map<Integer, Reading> tallies = new HashMap<>();
-        forEachTarget(
-                indices, (index, counts) -> tallies.put(index, new Reading(counts.tally(), handshakes.byProxy(index))));
+        forEachTarget(indices, (index, counts) -> {
+            Map<Integer, Tally> byProxy = Map.copyOf(handshakes.getOrDefault(index, Map.of()));
+            tallies.put(index, new Reading(counts.tally(), byProxy));
+        });
         return tallies;
+    }
+
+    private static Tally addHandshakes(Tally sum, MemorySegment counts) {
+        Field events = TargetAbi.HandshakeCounts.EVENTS;
+        return new Tally(
+                0,
+                sum.syns() + events.get(counts, TargetAbi.HANDSHAKE_STARTED),
+                sum.handshakes() + events.get(counts, TargetAbi.HANDSHAKE_COMPLETED),
+                sum.handshakeResets() + events.get(counts, TargetAbi.HANDSHAKE_REFUSED),
+                sum.handshakeTimeouts() + events.get(counts, TargetAbi.HANDSHAKE_TIMED_OUT),
+                sum.earlyResets() + events.get(counts, TargetAbi.HANDSHAKE_THEN_RESET));
     }
 
     /** Returns the highest proxy number that appears in the map {@code connections}, or 0. */
@@ -202,13 +229,10 @@ public final class Counters implements DataPathCounts {
 
     public long open(int proxy, int target) {
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = ConnectionKey.LAYOUT.allocate(arena);
-            ConnectionKey.PROXY.set(key, proxy);
-            ConnectionKey.TARGET.set(key, target);
-            MemorySegment value = arena.allocate(map.valueSize(), 8);
-            return map.lookup(key, value) ? sum(map, value, ConnectionCounts.OPEN, 0) : 0;
-        }
+        MemorySegment key = ConnectionKey.LAYOUT.allocate();
+        ConnectionKey.PROXY.set(key, proxy);
+        ConnectionKey.TARGET.set(key, target);
+        return sum(map, map.get(key), ConnectionCounts.OPEN, 0);
     }
 
     /** Counts the open connections of all proxies except the given ones, by target index. */
@@ -255,17 +279,8 @@ public final class Counters implements DataPathCounts {
                 }
             }
         });
-        forEachCpu(indices, (index, counters) -> addSlots(traffic, index, counters));
+        forEachProxySlot(indices, TargetCounters.PROXY_TRAFFIC, (place, totals) -> add(traffic, place, totals));
         return traffic;
-    }
-
-    private static void addSlots(Map<Place, Traffic> traffic, int target, MemorySegment counters) {
-        for (int slot = 0; slot < TargetCounters.PROXIES.count(); slot++) {
-            int proxy = (int) TargetCounters.PROXIES.get(counters, slot);
-            if (proxy != 0) {
-                add(traffic, new Place(proxy, target), TargetCounters.PROXY_TRAFFIC.slice(counters, slot));
-            }
-        }
     }
 
     private static void add(Map<Place, Traffic> traffic, Place place, MemorySegment totals) {
@@ -319,11 +334,10 @@ public final class Counters implements DataPathCounts {
     public Map<Integer, Map<HelloOutcome, Long>> hellos() {
         Map<Integer, Map<HelloOutcome, Long>> counts = new HashMap<>();
         BpfMap map = maps.apply(MapShape.HELLO_COUNTS);
-        HelloOutcome[] outcomes = HelloOutcome.values();
         map.forEach((key, value) -> {
             Map<HelloOutcome, Long> proxyCounts = new EnumMap<>(HelloOutcome.class);
-            for (int i = 0; i < outcomes.length; i++) {
-                proxyCounts.put(outcomes[i], sum(map, value, ServiceAbi.HelloCounts.OUTCOMES, i));
+            for (HelloOutcome outcome : HelloOutcome.values()) {
+                proxyCounts.put(outcome, sum(map, value, ServiceAbi.HelloCounts.OUTCOMES, outcome.ordinal()));
             }
             counts.put(key.get(JAVA_INT, 0), proxyCounts);
         });

@@ -1,14 +1,10 @@
 package io.weir.dataplane.maps;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.NodeAbi.OwnAddress;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import java.lang.foreign.MemorySegment;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -36,9 +32,10 @@ public final class GuardTables {
     /** At startup, sets {@code target_hosts} to the addresses of the targets that the previous process installed. */
     void begin(Map<Integer, Endpoint> known) {
         known.forEach(this::put);
-        Set<IpAddress> present = hosts();
-        present.removeAll(uses.keySet());
-        delete(present);
+        hosts().stream()
+                .filter(address -> !uses.containsKey(address))
+                .map(OwnAddress::encode)
+                .forEach(hosts::remove);
     }
 
     /** Sets a target's address. The BPF map is updated before the Java fields, so a failed call can be retried. */
@@ -61,14 +58,10 @@ public final class GuardTables {
             return;
         }
         if (uses.getOrDefault(before, 0) == 1) {
-            delete(Set.of(before));
+            hosts.remove(OwnAddress.encode(before));
         }
         uses.computeIfPresent(before, (_, count) -> count == 1 ? null : count - 1);
         targets.remove(index);
-    }
-
-    private void delete(Collection<IpAddress> addresses) {
-        addresses.forEach(address -> hosts.remove(OwnAddress.encode(address)));
     }
 
     public Set<IpAddress> hosts() {
@@ -79,15 +72,10 @@ public final class GuardTables {
 
     /** Returns the indices of the client-facing interfaces. */
     Set<Integer> links() {
-        Set<Integer> found = new HashSet<>();
-        links.forEach((key, _) -> found.add(key.get(JAVA_INT, 0)));
-        return found;
+        return links.intKeys();
     }
 
     void putLinks(Set<Integer> wanted) {
-        Set<Integer> gone = links();
-        gone.removeAll(wanted);
-        wanted.forEach(link -> links.put(link, MemorySegment.ofArray(new int[] {1})));
-        gone.forEach(links::remove);
+        links.replaceKeys(wanted, BpfMap::word);
     }
 }

@@ -1,5 +1,7 @@
 package io.weir.dataplane.maps;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -11,25 +13,23 @@ import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The maps {@code links}, {@code local_macs} and {@code own_addresses}, which describe this host to the data path. */
 public final class HostTables {
 
-    private static final byte[] PRESENT = {1, 0, 0, 0};
-
     /** How long redirects to a NIC are suspended after it refused XDP frames. The time doubles with each refusal. */
-    private static final Duration REFUSED = Duration.ofMinutes(1);
+    private static final Duration FIRST_SUSPENSION = Duration.ofMinutes(1);
 
-    private static final int MOST_DOUBLINGS = 10;
+    private static final int MAX_DOUBLINGS = 10;
 
     private final Map<Integer, Integer> written = new HashMap<>();
     private final Map<Integer, Refusal> refusals = new HashMap<>();
@@ -52,14 +52,14 @@ public final class HostTables {
      * Updates the maps to match the current interfaces and addresses.
      *
      * @param attached the interfaces that the data path is attached to
-     * @param ours the interfaces that run Weir's XDP program
+     * @param withXdp the interfaces that run Weir's XDP program
      */
-    public void refresh(Set<String> attached, Set<String> ours) {
+    public void refresh(Set<String> attached, Set<String> withXdp) {
         HostLinks host = HostLinks.read();
         written.keySet().retainAll(host.links().keySet());
         refusals.keySet().retainAll(host.links().keySet());
-        writeLinks(host, attached, ours);
-        writeLocalMacs(host, ours);
+        writeLinks(host, attached, withXdp);
+        writeLocalMacs(host, withXdp);
         writeAddresses();
     }
 
@@ -70,16 +70,17 @@ public final class HostTables {
                         links.put(link.index(), linkValue(host, link, host.flags(link) & ~NodeAbi.LINK_REDIRECT)));
     }
 
-    private void writeLinks(HostLinks host, Set<String> attached, Set<String> ours) {
-        Map<ByteBuffer, byte[]> wanted = new HashMap<>();
+    private void writeLinks(HostLinks host, Set<String> attached, Set<String> withXdp) {
+        Map<Integer, MemorySegment> wanted = new HashMap<>();
         host.links().forEach((index, link) -> {
             int flags = host.flags(link)
-                    | (isOurs(host, link, ours) ? NodeAbi.LINK_OURS : 0)
+                    | (runsXdp(host, link, withXdp) ? NodeAbi.LINK_OURS : 0)
                     | (attached.contains(link.name()) ? NodeAbi.LINK_TRANSLATES : 0);
             flags = isRefusing(index) ? flags & ~NodeAbi.LINK_REDIRECT : flags;
-            wanted.put(key(BpfMap.word(index)), bytes(linkValue(host, link, flags)));
+            wanted.put(index, linkValue(host, link, flags));
         });
-        replace(links, wanted);
+        wanted.forEach(links::put);
+        links.removeIf((key, _) -> !wanted.containsKey(key.get(JAVA_INT, 0)));
     }
 
     /** Builds an interface's map value, and remembers its flags for {@link #isRefusing}. */
@@ -92,100 +93,65 @@ public final class HostTables {
     }
 
     /**
-     * Whether redirecting frames to this NIC with XDP is suspended. When the NIC refuses a redirected frame, the BPF
-     * program {@code weir_lost} clears the NIC's LINK_REDIRECT flag. This method notices the cleared flag and starts
-     * the suspension.
+     * Whether XDP redirects to this NIC are suspended. The BPF program {@code weir_lost} clears LINK_REDIRECT when the
+     * NIC refuses a frame. This method notices the cleared flag and starts the suspension.
      */
     private boolean isRefusing(int index) {
         long now = System.nanoTime();
         boolean hadFlag = (written.getOrDefault(index, 0) & NodeAbi.LINK_REDIRECT) != 0;
         if (hadFlag && (Link.FLAGS.getInt(links.get(index)) & NodeAbi.LINK_REDIRECT) == 0) {
-            int times =
-                    Optional.ofNullable(refusals.get(index)).map(Refusal::times).orElse(0);
-            long pause = REFUSED.toNanos() << Math.min(times, MOST_DOUBLINGS);
+            int times = refusals.containsKey(index) ? refusals.get(index).times() : 0;
+            long pause = FIRST_SUSPENSION.toNanos() << Math.min(times, MAX_DOUBLINGS);
             refusals.put(index, new Refusal(now + pause, times + 1));
         }
         return refusals.containsKey(index) && now - refusals.get(index).until() < 0;
     }
 
     /** Whether Weir's XDP program runs on the interface, either directly or through the interface's bond. */
-    private static boolean isOurs(HostLinks host, NetworkLink link, Set<String> ours) {
+    private static boolean runsXdp(HostLinks host, NetworkLink link, Set<String> withXdp) {
         NetworkLink owner = host.links().getOrDefault(host.bond(link), link);
-        return ours.contains(owner.name());
+        return withXdp.contains(owner.name());
     }
 
     /**
      * Writes the host's MAC addresses to {@code local_macs}, and to a small cache that is indexed by interface. If two
      * interfaces map to the same cache slot, the one that runs Weir's XDP program gets the slot.
      */
-    private void writeLocalMacs(HostLinks host, Set<String> ours) {
-        Map<ByteBuffer, byte[]> wanted = new HashMap<>();
+    private void writeLocalMacs(HostLinks host, Set<String> withXdp) {
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
         int special = 0;
-        for (long macKey : host.localMacs()) {
-            wanted.put(key(MemorySegment.ofArray(new long[] {macKey})), PRESENT);
-        }
         for (NetworkLink link : host.links().values()) {
             int slot = NodeAbi.localMacSlot(link.index());
-            if (slots[slot] == 0 || isOurs(host, link, ours)) {
+            if (slots[slot] == 0 || runsXdp(host, link, withXdp)) {
                 slots[slot] = NodeAbi.localMacKey(link.index(), link.mac());
             }
             boolean isSpecial = host.bond(link) != 0 || (host.flags(link) & NodeAbi.LINK_UNTAGS) != 0;
             special |= isSpecial ? 1 << link.index() : 0; // sets bit (index % 32): an int shift wraps at 32
         }
-        replace(localMacs, wanted);
+        localMacs.replaceKeys(host.localMacs(), key -> MemorySegment.ofArray(new long[] {key}));
         try (SettingsTable table = new SettingsTable(settings)) {
             table.writeLinks(special, slots);
         }
     }
 
     public synchronized void writeAddresses() {
-        Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         // Read the list twice: a long netlink dump can skip an address if another one is removed during the dump, and
         // listeners would then refuse connections to the skipped address.
-        List<byte[]> listed = new ArrayList<>(OwnAddresses.all());
-        listed.addAll(OwnAddresses.all());
-        for (byte[] address : listed) {
-            wanted.put(key(NodeAbi.OwnAddress.encode(IpAddress.ofBytes(address))), PRESENT);
-        }
-        replace(addresses, wanted);
+        Set<IpAddress> listed = Stream.concat(OwnAddresses.all().stream(), OwnAddresses.all().stream())
+                .map(IpAddress::ofBytes)
+                .collect(Collectors.toSet());
+        addresses.replaceKeys(listed, NodeAbi.OwnAddress::encode);
     }
 
-    /**
-     * Writes the map {@code server_macs}, see {@code bpf/endpoint.h}. Thread-safe.
-     *
-     * @param macs for each VIP, the six-byte MAC addresses of its servers on other hosts
-     */
+    /** Stores the MACs of each VIP's servers on other hosts. See {@code bpf/endpoint.h}. Thread-safe. */
     public static void writeServerMacs(BpfMap map, Map<IpAddress, List<byte[]>> macs) {
-        Map<ByteBuffer, byte[]> wanted = new HashMap<>();
-        MemorySegment struct = ServerMac.LAYOUT.allocate();
+        List<MemorySegment> wanted = new ArrayList<>();
         macs.forEach((vip, servers) -> servers.forEach(mac -> {
-            struct.fill((byte) 0);
+            MemorySegment struct = ServerMac.LAYOUT.allocate();
             Addresses.write(struct, ServerMac.VIP, ServerMac.FAMILY, vip);
             struct.asSlice(ServerMac.MAC.offset()).copyFrom(MemorySegment.ofArray(mac));
-            wanted.put(key(struct), PRESENT);
+            wanted.add(struct);
         }));
-        replace(map, wanted);
-    }
-
-    /** Replaces a map's content. Writes the new entries before deleting old ones, so that no lookup fails. */
-    private static void replace(BpfMap map, Map<ByteBuffer, byte[]> wanted) {
-        List<ByteBuffer> gone = new ArrayList<>();
-        map.forEach((key, _) -> {
-            ByteBuffer known = key(key);
-            if (!wanted.containsKey(known)) {
-                gone.add(known);
-            }
-        });
-        wanted.forEach((key, value) -> map.put(MemorySegment.ofArray(key.array()), MemorySegment.ofArray(value)));
-        gone.forEach(key -> map.remove(MemorySegment.ofArray(key.array())));
-    }
-
-    private static ByteBuffer key(MemorySegment memory) {
-        return ByteBuffer.wrap(bytes(memory));
-    }
-
-    private static byte[] bytes(MemorySegment memory) {
-        return memory.toArray(java.lang.foreign.ValueLayout.JAVA_BYTE);
+        map.replaceKeys(wanted, Function.identity());
     }
 }

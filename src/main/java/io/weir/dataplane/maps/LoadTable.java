@@ -32,7 +32,7 @@ public final class LoadTable implements TargetLoads, AutoCloseable {
     Map<Integer, Integer> limits() {
         Map<Integer, Integer> limits = new HashMap<>();
         for (int index = 0; index < loads.entries(); index++) {
-            int limit = loads.readInt(index, Load.LIMIT.offset());
+            int limit = limit(index);
             if (limit != 0) {
                 limits.put(index, limit);
             }

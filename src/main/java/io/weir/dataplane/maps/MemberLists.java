@@ -14,10 +14,10 @@ import java.util.stream.IntStream;
 final class MemberLists implements AutoCloseable {
 
     /** For every 16 slots in a Maglev table, the table's list of targets has room for one entry. */
-    private static final int SHARE = 16;
+    private static final int SLOTS_PER_ENTRY = 16;
 
     /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */
-    private static final int LEAST = 4 * SHARE;
+    private static final int MIN_SLOTS = 4 * SLOTS_PER_ENTRY;
 
     /** Stored in place of the target count if the targets do not fit into the list. */
     private static final int UNLISTED = 0xffff;
@@ -35,31 +35,31 @@ final class MemberLists implements AutoCloseable {
      * Writes the list of targets for a Maglev table. Call this before a group starts using the table.
      *
      * @param slots the target index in each slot of the table
-     * @param staying the indices of the draining targets
+     * @param draining the indices of the draining targets
      */
-    void put(Image.Slice slice, int[] slots, List<Integer> staying) {
-        if (slice.size() < LEAST) {
+    void put(Image.Slice slice, int[] slots, List<Integer> draining) {
+        if (slice.size() < MIN_SLOTS) {
             return;
         }
         int[] accepting = countSlots(slots);
         short[] weights = takeWeights(accepting);
-        int listed = accepting.length + staying.size();
-        short[] list = listed <= capacity(slice) ? list(accepting, staying) : new short[] {(short) UNLISTED, 0};
+        int listed = accepting.length + draining.size();
+        short[] list = listed <= capacity(slice) ? list(accepting, draining) : new short[] {(short) UNLISTED, 0};
         members.writeShorts(first(slice), list);
         if (listed + accepting.length <= capacity(slice)) {
             members.writeShorts(first(slice) + list.length, weights);
         }
     }
 
-    private static short[] list(int[] accepting, List<Integer> staying) {
-        short[] list = new short[2 + accepting.length + staying.size()];
+    private static short[] list(int[] accepting, List<Integer> draining) {
+        short[] list = new short[2 + accepting.length + draining.size()];
         int end = 0;
         list[end++] = (short) accepting.length;
-        list[end++] = (short) staying.size();
+        list[end++] = (short) draining.size();
         for (int target : accepting) {
             list[end++] = (short) target;
         }
-        for (int target : staying) {
+        for (int target : draining) {
             list[end++] = (short) target;
         }
         return list;
@@ -94,8 +94,8 @@ final class MemberLists implements AutoCloseable {
     }
 
     /** Returns the draining targets of a Maglev table: those that are listed as members but have no slots. */
-    List<Integer> staying(Image.Slice slice) {
-        if (slice.size() < LEAST || read(first(slice)) == UNLISTED) {
+    List<Integer> draining(Image.Slice slice) {
+        if (slice.size() < MIN_SLOTS || read(first(slice)) == UNLISTED) {
             return List.of();
         }
         int from = first(slice) + 2 + read(first(slice));
@@ -109,11 +109,11 @@ final class MemberLists implements AutoCloseable {
     }
 
     private static int first(Image.Slice slice) {
-        return Math.ceilDiv(slice.offset(), SHARE);
+        return Math.ceilDiv(slice.offset(), SLOTS_PER_ENTRY);
     }
 
     private static int capacity(Image.Slice slice) {
-        return (slice.offset() + slice.size()) / SHARE - first(slice) - 2;
+        return (slice.offset() + slice.size()) / SLOTS_PER_ENTRY - first(slice) - 2;
     }
 
     @Override

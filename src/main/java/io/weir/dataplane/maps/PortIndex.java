@@ -7,7 +7,6 @@ import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.linux.bpf.BpfMap;
-import java.lang.foreign.Arena;
 import java.util.Map;
 import java.util.Objects;
 
@@ -24,9 +23,7 @@ public final class PortIndex {
     /** Whether the index exists. Does not open the inner map, because that would require {@code CAP_SYS_ADMIN}. */
     public static boolean exists(Map<String, BpfMap> maps) {
         BpfMap holder = maps.get(MapShape.PORT_INDEX);
-        try (Arena arena = Arena.ofConfined()) {
-            return holder != null && holder.lookup(arena.allocate(JAVA_INT), arena.allocate(JAVA_INT));
-        }
+        return holder != null && holder.get(0).get(JAVA_INT, 0) != 0; // the inner map's id, which is never 0
     }
 
     /** Creates the index unless it exists, and enables it in the settings. */

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.maps;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.engine.image.ServiceOptions.ProxyOptions;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.MemorySegment;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -15,12 +12,12 @@ import java.util.Set;
 final class ProxyTable {
     private final BpfMap map;
     private final SettingsTable settings;
-    private final Set<Integer> written = new HashSet<>();
+    private final Set<Integer> written;
 
     ProxyTable(BpfMap map, SettingsTable settings) {
         this.map = map;
         this.settings = settings;
-        map.forEach((key, _) -> written.add(key.get(JAVA_INT, 0)));
+        this.written = map.intKeys();
     }
 
     void put(int proxy, ProxyOptions options) {

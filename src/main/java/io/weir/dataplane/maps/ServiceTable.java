@@ -1,6 +1,5 @@
 package io.weir.dataplane.maps;
 
-import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ServiceAbi.RangeKey;
@@ -23,7 +22,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -122,18 +120,15 @@ final class ServiceTable {
 
     private static Image.Service service(MemorySegment value, IntFunction<IpAddress> addressOf) {
         boolean hasSources = Service.SOURCES.get(value, 0) + Service.SOURCES.get(value, FAMILY_SOURCES) != 0;
+        List<IpAddress> sources =
+                hasSources ? sourceNumbers(value).mapToObj(addressOf).sorted().toList() : List.of();
         return new Image.Service(
                 Service.PROXY.getInt(value),
                 Service.GROUP.getInt(value),
                 new ServiceOptions(
                         flags(Service.FLAGS.getInt(value)),
                         Duration.ofMillis(Service.HELLO_TIMEOUT_MS.getInt(value)),
-                        hasSources
-                                ? sourceNumbers(value)
-                                        .mapToObj(addressOf)
-                                        .sorted()
-                                        .toList()
-                                : List.of(),
+                        sources,
                         vipNumbers(value).mapToObj(addressOf).toList(),
                         Service.GUE_PORT.getInt(value),
                         Service.RETRIES.getInt(value),
@@ -193,11 +188,8 @@ final class ServiceTable {
     }
 
     private static Image.ServiceKey key(MemorySegment struct, int portBits) {
-        int family = ServiceKey.FAMILY.getInt(struct);
         return new Image.ServiceKey(
-                family == Abi.FAMILY_ANY
-                        ? Optional.empty()
-                        : Optional.of(Addresses.read(struct, ServiceKey.ADDRESS, Addresses.family(family))),
+                Addresses.find(struct, ServiceKey.ADDRESS, ServiceKey.FAMILY),
                 ServiceKey.INTERFACE.getInt(struct),
                 ServiceKey.PORT.getInt(struct),
                 portBits,

@@ -1,7 +1,6 @@
 package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.Field;
-import io.weir.dataplane.abi.FlowBuckets;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Sizes;
@@ -33,18 +32,29 @@ public final class SettingsTable implements AutoCloseable {
 
     private static final Duration UDP_RETENTION = Duration.ofMinutes(2);
 
+    private static final Limit SOURCE_LIMIT = new Limit(
+            NodeAbi.Settings.SOURCE_RATE,
+            NodeAbi.Settings.SOURCE_BURST,
+            NodeAbi.SETTINGS_LIMIT_SOURCES,
+            NodeAbi.SETTINGS_PROVEN_SOURCES);
+    private static final Limit TARGET_LIMIT = new Limit(
+            NodeAbi.Settings.TARGET_RATE,
+            NodeAbi.Settings.TARGET_BURST,
+            NodeAbi.SETTINGS_LIMIT_TARGETS,
+            NodeAbi.SETTINGS_PROVEN_TARGETS);
+
     private final MappedArray memory;
+
+    /** The fields and flags in which a rate limit is stored. */
+    private record Limit(Field perSecond, Field burst, int enabledFlag, int handshakesFlag) {}
 
     public SettingsTable(BpfMap map) {
         this.memory = map.map();
     }
 
     /**
-     * Writes the settings that the data path needs before its first packet. The flow limits normally come from
-     * {@code sizes}. But the existing flow table may have been created for a different :max-connections. In that case,
-     * the old limits stay.
-     *
-     * @param buckets the number of buckets in the existing flow table
+     * Writes the settings that the data path needs before its first packet. {@code buckets} is the size of the existing
+     * flow table. If that table was created for a different :max-connections, the old flow limits stay.
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -55,7 +65,7 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.TCP_RETENTION, jiffies.of(TCP_RETENTION));
         write(NodeAbi.Settings.UDP_RETENTION, jiffies.of(UDP_RETENTION));
         memory.writeLong(0, NodeAbi.Settings.NAMESPACE.offset(), Libc.networkNamespaceCookie());
-        if (places().key() == 0) {
+        if (memory.readLong(0, NodeAbi.Settings.TABLE_KEY.offset()) == 0) {
             memory.writeLong(0, NodeAbi.Settings.TABLE_KEY.offset(), new SecureRandom().nextLong() | 1);
         }
         write(NodeAbi.Settings.BUCKETS, buckets);
@@ -70,32 +80,20 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which the table is nearly full. Near this count, the data path saves room in two ways:
-     *
-     * <ul>
-     * <li>Idle flows are removed as soon as they time out. Normally they are kept longer.
-     * <li>New UDP flows are treated like half-open connections, so other flows may evict them.
-     * </ul>
+     * Sets the flow count at which the table is nearly full. Near this count, idle flows are removed as soon as they
+     * time out, and new UDP flows can be evicted like half-open connections.
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
     }
 
-    FlowBuckets places() {
-        return new FlowBuckets(
-                (int) read(NodeAbi.Settings.BUCKETS), memory.readLong(0, NodeAbi.Settings.TABLE_KEY.offset()));
-    }
-
     /**
-     * Pauses the removal of expired flows until {@link #resumeExpiry} is called. The pause ends by itself after
-     * {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, which is the longest pause that the data path accepts.
-     *
-     * @param now the current time in jiffies
+     * Pauses flow expiry until {@link #resumeExpiry}, but at most for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, the longest
+     * pause that the data path accepts. {@code now} is in jiffies.
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
-        write(
-                NodeAbi.Settings.EXPIRY_PAUSED_UNTIL,
-                now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // odd, because 0 means no pause
+        long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;
+        write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, until | 1); // odd, because 0 means no pause
     }
 
     /** @param jiffies the time at which tracing stops, or 0 to stop it now */
@@ -122,36 +120,31 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.GENERATION, read(NodeAbi.Settings.GENERATION) + 1);
     }
 
-    void write(Image.Parameters parameters, Jiffies jiffies) {
-        writeTimeouts(parameters.timeouts(), jiffies);
+    void write(Image.Parameters parameters) {
+        writeTimeouts(parameters.timeouts(), jiffies());
         memory.writeLong(0, NodeAbi.Settings.RANGES.offset(), parameters.ranges());
         RateLimits limits = parameters.limits();
         // Write the rate limits and the hash key before the flags that enable them.
-        memory.writeLong(0, hashKey(0), parameters.hashKey().first());
-        memory.writeLong(0, hashKey(1), parameters.hashKey().second());
-        write(NodeAbi.Settings.SOURCE_RATE, NodeAbi.Settings.SOURCE_BURST, limits.perSource());
-        write(NodeAbi.Settings.TARGET_RATE, NodeAbi.Settings.TARGET_BURST, limits.perTarget());
-        write(
-                NodeAbi.Settings.FLAGS,
-                (parameters.events() ? NodeAbi.SETTINGS_EVENTS : 0)
-                        | (parameters.totals() ? NodeAbi.SETTINGS_TOTALS : 0)
-                        | (limits.perSource().isPresent() ? NodeAbi.SETTINGS_LIMIT_SOURCES : 0)
-                        | (limits.perTarget().isPresent() ? NodeAbi.SETTINGS_LIMIT_TARGETS : 0)
-                        | (countsHandshakes(limits.perSource()) ? NodeAbi.SETTINGS_PROVEN_SOURCES : 0)
-                        | (countsHandshakes(limits.perTarget()) ? NodeAbi.SETTINGS_PROVEN_TARGETS : 0)
-                        | (parameters.hashKey().equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
-                        | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT)
-                        | (parameters.onlyDsr() ? NodeAbi.SETTINGS_ONLY_DSR : 0)
-                        | (parameters.retiring().isEmpty() ? 0 : NodeAbi.SETTINGS_RETIRING)
-                        | (parameters.maxConnections().isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS));
+        memory.writeLong(
+                0, NodeAbi.Settings.HASH_KEY.offset(0), parameters.hashKey().first());
+        memory.writeLong(
+                0, NodeAbi.Settings.HASH_KEY.offset(1), parameters.hashKey().second());
+        int flags = write(SOURCE_LIMIT, limits.perSource())
+                | write(TARGET_LIMIT, limits.perTarget())
+                | (parameters.events() ? NodeAbi.SETTINGS_EVENTS : 0)
+                | (parameters.totals() ? NodeAbi.SETTINGS_TOTALS : 0)
+                | (parameters.hashKey().equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
+                | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT)
+                | (parameters.onlyDsr() ? NodeAbi.SETTINGS_ONLY_DSR : 0)
+                | (parameters.retiring().isEmpty() ? 0 : NodeAbi.SETTINGS_RETIRING)
+                | (parameters.maxConnections().isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS);
+        write(NodeAbi.Settings.FLAGS, flags);
         write(NodeAbi.Settings.SEED, parameters.seed());
     }
 
-    /**
-     * Reads the data path's parameters from the map {@code settings}. The parameters for individual interfaces and
-     * targets are stored in other maps, so they are empty in the result.
-     */
-    public Image.Parameters parameters(Jiffies jiffies) {
+    /** Reads the parameters. Those of individual interfaces and targets are in other maps, and are left empty. */
+    public Image.Parameters parameters() {
+        Jiffies jiffies = jiffies();
         long flags = read(NodeAbi.Settings.FLAGS);
         return new Image.Parameters(
                 new Settings.Timeouts(
@@ -162,45 +155,32 @@ public final class SettingsTable implements AutoCloseable {
                 (flags & NodeAbi.SETTINGS_EVENTS) != 0,
                 (flags & NodeAbi.SETTINGS_TOTALS) != 0,
                 (int) read(NodeAbi.Settings.SEED),
-                new RateLimits(
-                        (flags & NodeAbi.SETTINGS_LIMIT_SOURCES) != 0
-                                ? rate(
-                                        NodeAbi.Settings.SOURCE_RATE,
-                                        NodeAbi.Settings.SOURCE_BURST,
-                                        (flags & NodeAbi.SETTINGS_PROVEN_SOURCES) != 0)
-                                : Optional.empty(),
-                        (flags & NodeAbi.SETTINGS_LIMIT_TARGETS) != 0
-                                ? rate(
-                                        NodeAbi.Settings.TARGET_RATE,
-                                        NodeAbi.Settings.TARGET_BURST,
-                                        (flags & NodeAbi.SETTINGS_PROVEN_TARGETS) != 0)
-                                : Optional.empty()),
+                new RateLimits(read(SOURCE_LIMIT, flags), read(TARGET_LIMIT, flags)),
                 memory.readLong(0, NodeAbi.Settings.RANGES.offset()),
-                new HashKey(memory.readLong(0, hashKey(0)), memory.readLong(0, hashKey(1))),
+                new HashKey(
+                        memory.readLong(0, NodeAbi.Settings.HASH_KEY.offset(0)),
+                        memory.readLong(0, NodeAbi.Settings.HASH_KEY.offset(1))),
                 (flags & NodeAbi.SETTINGS_ONLY_DSR) != 0,
                 Set.of(),
                 Map.of(),
                 Map.of());
     }
 
-    private static int hashKey(int word) {
-        return NodeAbi.Settings.HASH_KEY.offset() + word * NodeAbi.Settings.HASH_KEY.width();
+    /** Writes a rate limit, and returns the flags that enable it. */
+    private int write(Limit limit, Optional<Rate> rate) {
+        if (rate.isEmpty()) {
+            return 0;
+        }
+        write(limit.perSecond(), rate.get().perSecond());
+        write(limit.burst(), rate.get().burst());
+        return limit.enabledFlag() | (rate.get().count() == Rate.Count.HANDSHAKES ? limit.handshakesFlag() : 0);
     }
 
-    private static boolean countsHandshakes(Optional<Rate> limit) {
-        return limit.filter(rate -> rate.count() == Rate.Count.HANDSHAKES).isPresent();
-    }
-
-    private void write(Field perSecond, Field burst, Optional<Rate> limit) {
-        limit.ifPresent(rate -> {
-            write(perSecond, rate.perSecond());
-            write(burst, rate.burst());
-        });
-    }
-
-    private Optional<Rate> rate(Field perSecond, Field burst, boolean handshakes) {
-        return Optional.of(new Rate(
-                (int) read(perSecond), (int) read(burst), handshakes ? Rate.Count.HANDSHAKES : Rate.Count.ATTEMPTS));
+    private Optional<Rate> read(Limit limit, long flags) {
+        Rate.Count count = (flags & limit.handshakesFlag()) != 0 ? Rate.Count.HANDSHAKES : Rate.Count.ATTEMPTS;
+        return (flags & limit.enabledFlag()) == 0
+                ? Optional.empty()
+                : Optional.of(new Rate((int) read(limit.perSecond()), (int) read(limit.burst()), count));
     }
 
     public void writeTimeouts(Settings.Timeouts timeouts, Jiffies jiffies) {
@@ -211,20 +191,13 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Writes the settings that describe this host's interfaces.
-     *
-     * @param special a bit mask of the interfaces that strip VLAN tags or belong to a bond. The map {@code links} has
-     *     the details
-     * @param slots a small cache of this host's MAC addresses, copied from the map {@code local_macs}.
-     *     {@link NodeAbi#localMacSlot} computes the array index of each entry
+     * @param special a bit mask of the interfaces that strip VLAN tags or belong to a bond; see the map {@code links}
+     * @param slots a small cache of the map {@code local_macs}, indexed by {@link NodeAbi#localMacSlot}
      */
     void writeLinks(int special, long[] slots) {
         write(NodeAbi.Settings.SPECIAL_INTERFACES, special);
         for (int slot = 0; slot < slots.length; slot++) {
-            memory.writeLong(
-                    0,
-                    NodeAbi.Settings.LOCAL_MACS.offset() + (long) slot * NodeAbi.Settings.LOCAL_MACS.width(),
-                    slots[slot]);
+            memory.writeLong(0, NodeAbi.Settings.LOCAL_MACS.offset(slot), slots[slot]);
         }
     }
 
@@ -276,19 +249,15 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     VipFilter vipFilter() {
-        return VipFilter.ofWords(IntStream.range(0, NodeAbi.Settings.NO_VIPS.count())
-                .map(word -> memory.readInt(0, noVips(word)))
+        return new VipFilter(IntStream.range(0, NodeAbi.Settings.NO_VIPS.count())
+                .map(word -> memory.readInt(0, NodeAbi.Settings.NO_VIPS.offset(word)))
                 .toArray());
     }
 
     void write(VipFilter filter) {
-        for (int word = 0; word < filter.words(); word++) {
-            memory.writeInt(0, noVips(word), filter.word(word));
+        for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
+            memory.writeInt(0, NodeAbi.Settings.NO_VIPS.offset(word), filter.word(word));
         }
-    }
-
-    private static int noVips(int word) {
-        return NodeAbi.Settings.NO_VIPS.offset() + word * NodeAbi.Settings.NO_VIPS.width();
     }
 
     private long read(Field field) {

@@ -1,15 +1,14 @@
 package io.weir.dataplane.maps;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ServiceAbi.SniKey;
 import io.weir.engine.image.Image;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Writes the map {@code sni_routes}, and deletes the counters of removed proxies from {@code hello_counts}. */
@@ -23,9 +22,9 @@ final class SniTable {
     private boolean mayHaveOrphans = true;
 
     /** @param proxies supplies the numbers of the proxies that have a listener */
-    SniTable(BpfMap routes, BpfMap counts, Supplier<Set<Integer>> proxies) {
-        this.routes = routes;
-        this.counts = counts;
+    SniTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> proxies) {
+        this.routes = maps.apply(MapShape.SNI_ROUTES);
+        this.counts = maps.apply(MapShape.HELLO_COUNTS);
         this.proxies = proxies;
     }
 
@@ -48,13 +47,10 @@ final class SniTable {
     }
 
     /**
-     * Notes that a listener was removed. Its proxy may be gone too, and may have left SNI counters behind. Those
-     * counters are deleted by {@link #forgetOrphans}, at the latest when an SNI route is next added or removed.
-     *
-     * <p>A configuration change removes listeners before it removes routes. The cleanup therefore runs once for the
-     * whole change, not once for each listener.
+     * Schedules {@link #forgetOrphans} for the next change of an SNI route. A configuration change removes listeners
+     * before routes, so the cleanup runs once for the whole change.
      */
-    void noteListenerGone() {
+    void noteListenerRemoved() {
         mayHaveOrphans = true;
     }
 
@@ -63,8 +59,7 @@ final class SniTable {
         if (!mayHaveOrphans) {
             return;
         }
-        Set<Integer> orphans = new HashSet<>();
-        counts.forEach((key, value) -> orphans.add(key.get(JAVA_INT, 0)));
+        Set<Integer> orphans = counts.intKeys();
         if (!orphans.isEmpty()) {
             orphans.removeAll(proxies.get());
         }

@@ -30,10 +30,7 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /**
-     * After an address is given a number (its index in the map), the number is not reused for at least this long. This
-     * gives the caller time to store the number in a flow, listener or target.
-     */
+    /** A number is not reused for this long, so that the caller has time to store it in a flow, listener or target. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -42,11 +39,7 @@ public final class SourceTable {
     private final Map<IpAddress, Integer> numbers = new HashMap<>();
     private final long[] handedOut = new long[FlowAbi.SOURCE_VIP];
 
-    /**
-     * @param maps looks up a map by name; the caller closes the maps
-     * @param used supplies the indices of the addresses that flows, listeners or targets still use. It is called only
-     *     when the table is full, to find an entry that can be reused
-     */
+    /** @param used supplies the numbers that flows, listeners or targets use; called only when the table is full */
     public SourceTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> used) {
         this.sources = maps.apply(MapShape.SOURCES);
         this.settings = maps.apply(MapShape.SETTINGS);
@@ -73,10 +66,7 @@ public final class SourceTable {
     }
 
     private static Optional<IpAddress> address(MemorySegment value) {
-        int family = NodeAbi.OwnAddress.FAMILY.getInt(value);
-        return family == 0
-                ? Optional.empty()
-                : Optional.of(Addresses.read(value, NodeAbi.OwnAddress.ADDRESS, Addresses.family(family)));
+        return Addresses.find(value, NodeAbi.OwnAddress.ADDRESS, NodeAbi.OwnAddress.FAMILY);
     }
 
     /** Returns the address's number, assigning one if necessary. Throws DataplaneException if none is free. */

@@ -11,7 +11,6 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,14 +48,11 @@ public final class TargetTable {
     }
 
     void remove(int index, Endpoint endpoint) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = TargetKey.LAYOUT.allocate(arena).copyFrom(key(endpoint));
-            MemorySegment storedIndex = arena.allocate(JAVA_INT);
-            if (indices.lookup(key, storedIndex) && storedIndex.get(JAVA_INT, 0) == index) {
-                indices.delete(key);
-            }
-            targets.put(index, Target.LAYOUT.allocate());
+        MemorySegment key = key(endpoint);
+        if (indices.get(key).get(JAVA_INT, 0) == index) {
+            indices.remove(key);
         }
+        targets.put(index, Target.LAYOUT.allocate());
     }
 
     /**
@@ -92,18 +88,13 @@ public final class TargetTable {
     }
 
     private static Optional<Endpoint> endpoint(MemorySegment value) {
-        int family = Target.FAMILY.getInt(value);
-        if (family == 0) {
+        if (Target.FAMILY.get(value) == 0) {
             return Optional.empty();
         }
-        IpAddress address = Addresses.read(value, Target.ADDRESS, Addresses.family(family));
-        int zone = Target.INTERFACE.getInt(value);
-        return Optional.of(new Endpoint(
-                address,
-                zone == 0
-                        ? Optional.empty()
-                        : Optional.of(NetworkInterfaces.name(zone).orElse("if" + zone)),
-                Target.PORT.getInt(value)));
+        IpAddress address = Addresses.read(value, Target.ADDRESS, Target.FAMILY);
+        int index = Target.INTERFACE.getInt(value);
+        String zone = index == 0 ? null : NetworkInterfaces.name(index).orElse("if" + index);
+        return Optional.of(new Endpoint(address, Optional.ofNullable(zone), Target.PORT.getInt(value)));
     }
 
     private static int zone(Endpoint endpoint) {

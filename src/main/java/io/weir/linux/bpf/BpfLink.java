@@ -57,12 +57,7 @@ public final class BpfLink implements AutoCloseable {
 
     /** Attaches to the driver's or the generic XDP hook. */
     public static BpfLink xdp(BpfProgram program, int interfaceIndex, Xdp.Mode mode) {
-        return create(
-                "attaching XDP (" + mode.text() + ") to interface " + interfaceIndex,
-                program,
-                interfaceIndex,
-                XDP,
-                mode.flag());
+        return create("XDP (" + mode.text() + ")", program, interfaceIndex, XDP, mode.flag());
     }
 
     /**
@@ -70,12 +65,7 @@ public final class BpfLink implements AutoCloseable {
      * runs. Kernels without TCX fail with EINVAL; use {@link TcFilter} there.
      */
     public static BpfLink tcx(BpfProgram program, int interfaceIndex, TcDirection direction) {
-        return create(
-                "attaching TC " + direction.text() + " to interface " + interfaceIndex,
-                program,
-                interfaceIndex,
-                tcxType(direction),
-                FIRST);
+        return create("TC " + direction.text(), program, interfaceIndex, tcxType(direction), FIRST);
     }
 
     /** Whether the kernel has TCX. Returns false if this thread lacks CAP_NET_ADMIN, which the query needs. */
@@ -83,10 +73,7 @@ public final class BpfLink implements AutoCloseable {
         return hasAttachType(TCX_INGRESS);
     }
 
-    /**
-     * Whether the kernel knows this attach type. This method queries the programs of that type on the loopback
-     * interface. The query fails if the type is unknown.
-     */
+    /** Whether the kernel knows this attach type. A query for the programs of an unknown type fails. */
     static boolean hasAttachType(int type) {
         try (Arena arena = Arena.ofConfined()) {
             return QUERY.call(LOOPBACK_INDEX, type, 0, MemorySegment.NULL, MemorySegment.NULL, arena.allocate(JAVA_INT))
@@ -123,6 +110,12 @@ public final class BpfLink implements AutoCloseable {
         return KernelInfo.link(descriptor());
     }
 
+    public static LinkInfo info(Path pin) {
+        try (BpfLink link = open(pin)) {
+            return link.info();
+        }
+    }
+
     public void pin(Path path) {
         Pins.pin(descriptor(), path);
     }
@@ -136,7 +129,8 @@ public final class BpfLink implements AutoCloseable {
         descriptor.close();
     }
 
-    private static BpfLink create(String operation, BpfProgram program, int interfaceIndex, int type, int flags) {
+    private static BpfLink create(String hook, BpfProgram program, int interfaceIndex, int type, int flags) {
+        String operation = "attaching " + hook + " to interface " + interfaceIndex;
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
             options.set(JAVA_INT, FLAGS, flags);
@@ -144,12 +138,7 @@ public final class BpfLink implements AutoCloseable {
         }
     }
 
-    /**
-     * Lists the TC programs of an interface that run before a given program (TCX, kernel 6.6 or newer).
-     *
-     * @param id the id of the given program
-     * @return each program's id and name, in execution order
-     */
+    /** Lists the id and name of each TCX program that runs before the program {@code id}, in execution order. */
     public static List<String> tcxAhead(int interfaceIndex, TcDirection direction, int id) {
         List<String> ahead = new ArrayList<>();
         for (int other : tcxPrograms(interfaceIndex, direction)) {

@@ -1,6 +1,7 @@
 package io.weir.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -13,9 +14,16 @@ import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 
 /**
  * A BPF map in the kernel. This object owns a file descriptor for it. Keys and values are memory segments of {@link
@@ -41,10 +49,7 @@ public final class BpfMap implements AutoCloseable {
     /** BPF_F_INNER_MAP and BPF_F_MMAPABLE. BPF_F_MMAPABLE is set to make the values start at a page boundary. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
-    /**
-     * How many entries are read in one batch. Batches can read millions of entries per second, while reading one entry
-     * at a time reaches only 500,000 per second.
-     */
+    /** Batches read millions of entries per second; reading one entry at a time reaches only 500,000. */
     private static final int ENTRIES_PER_BATCH = 4096;
 
     /** Small, because most hash maps are nearly empty. Zeroing a large buffer would take as long as reading them. */
@@ -59,7 +64,7 @@ public final class BpfMap implements AutoCloseable {
         this.descriptor = new Descriptor(descriptor);
         this.info = KernelInfo.map(descriptor);
         // A per-CPU map has one value for each possible CPU, each padded to a multiple of 8 bytes.
-        this.valueSize = info.perCpu() ? roundUp(info.valueSize()) * Cpus.possible() : info.valueSize();
+        this.valueSize = info.perCpu() ? cpuStride() * Cpus.possible() : info.valueSize();
     }
 
     public static BpfMap open(Path pin) {
@@ -74,14 +79,9 @@ public final class BpfMap implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = Libbpf.options(arena, 32); // struct bpf_map_create_opts, leading fields only
             options.set(JAVA_INT, 28, INNER_FLAGS);
+            MemorySegment text = arena.allocateFrom(name);
             return new BpfMap(CREATE.check(
-                    "creating map " + name,
-                    MapInfo.ARRAY,
-                    arena.allocateFrom(name),
-                    Integer.BYTES,
-                    valueSize,
-                    entries,
-                    options));
+                    "creating map " + name, MapInfo.ARRAY, text, Integer.BYTES, valueSize, entries, options));
         }
     }
 
@@ -132,14 +132,13 @@ public final class BpfMap implements AutoCloseable {
     /** @param flags {@link #ANY} to create or replace the entry, or {@link #NO_EXIST} to only create it */
     public void update(MemorySegment key, MemorySegment value, long flags) {
         requireValue(value);
-        int result;
         try {
-            result = (int) UPDATE.invokeExact(descriptor(), key, value, flags);
+            int result = (int) UPDATE.invokeExact(descriptor(), key, value, flags);
+            if (result < 0) {
+                throw failed("writing", result);
+            }
         } catch (Throwable t) {
             throw rethrow(t);
-        }
-        if (result < 0) {
-            throw failed("writing", result);
         }
     }
 
@@ -147,13 +146,17 @@ public final class BpfMap implements AutoCloseable {
         update(key, value, ANY);
     }
 
-    /** Returns a heap copy of the value for a 32-bit key, or zeros if the key does not exist. */
-    public MemorySegment get(int key) {
+    /** Returns a heap copy of a key's value, or zeros if the key does not exist. The key may be on the heap. */
+    public MemorySegment get(MemorySegment key) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = arena.allocate(roundUp(valueSize), 8);
-            lookup(arena.allocateFrom(JAVA_INT, key), value);
+            lookup(offHeap(key, arena), value);
             return MemorySegment.ofArray(value.toArray(JAVA_LONG)).asSlice(0, valueSize);
         }
+    }
+
+    public MemorySegment get(int key) {
+        return get(word(key));
     }
 
     /** Creates or replaces an entry. The key and the value may be on the heap. */
@@ -176,6 +179,36 @@ public final class BpfMap implements AutoCloseable {
 
     public void remove(int key) {
         remove(word(key));
+    }
+
+    /** Deletes the entries whose key and value match. The whole map is read before the first deletion. */
+    public void removeIf(BiPredicate<MemorySegment, MemorySegment> filter) {
+        List<byte[]> keys = new ArrayList<>();
+        forEach((key, value) -> {
+            if (filter.test(key, value)) {
+                keys.add(key.toArray(JAVA_BYTE));
+            }
+        });
+        keys.forEach(key -> remove(MemorySegment.ofArray(key)));
+    }
+
+    /** Replaces the keys of a map that serves as a set. Adds before it deletes, so that no lookup fails. */
+    public <K> void replaceKeys(Collection<K> wanted, Function<K, MemorySegment> encode) {
+        Set<ByteBuffer> stale = new HashSet<>();
+        forEach((key, _) -> stale.add(ByteBuffer.wrap(key.toArray(JAVA_BYTE))));
+        for (K item : wanted) {
+            MemorySegment key = encode.apply(item);
+            put(key, word(1));
+            stale.remove(ByteBuffer.wrap(key.toArray(JAVA_BYTE)));
+        }
+        stale.forEach(key -> remove(MemorySegment.ofArray(key.array())));
+    }
+
+    /** Returns a mutable copy of the keys of a map with 32-bit keys. */
+    public Set<Integer> intKeys() {
+        Set<Integer> keys = new HashSet<>();
+        forEach((key, _) -> keys.add(key.get(JAVA_INT, 0)));
+        return keys;
     }
 
     public static MemorySegment word(int number) {
@@ -217,9 +250,7 @@ public final class BpfMap implements AutoCloseable {
 
     public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
         try (MapSlices slices = new MapSlices(this, ENTRIES_IN_FIRST_BATCH, ENTRIES_PER_BATCH)) {
-            while (slices.hasNext()) {
-                slices.next(visitor);
-            }
+            slices.walk(visitor);
         } catch (KernelException failed) {
             if (failed.errno() != Errno.EOPNOTSUPP) {
                 throw failed;

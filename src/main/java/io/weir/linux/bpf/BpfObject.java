@@ -2,6 +2,7 @@ package io.weir.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BOOLEAN;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -28,10 +29,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /**
-     * The size of the verifier's log buffer, which is the maximum that Linux 5.1 allows. If the log does not fit,
-     * kernels before 6.4 cut off its end.
-     */
+    /** The largest verifier log that Linux 5.1 allows. Kernels before 6.4 cut off the end of a longer log. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =
@@ -47,20 +45,19 @@ public final class BpfObject implements AutoCloseable {
     private final String name;
     private final MemorySegment object;
     private final MemorySegment log;
-    private boolean open = true;
 
     private BpfObject(Arena arena, String name, byte[] elf, Optional<String> kernelTypes) {
         this.arena = arena;
         this.name = name;
         this.log = Libc.allocate(LOG_BYTES, arena);
-        log.set(java.lang.foreign.ValueLayout.JAVA_BYTE, 0, (byte) 0);
+        log.set(JAVA_BYTE, 0, (byte) 0);
         MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
         options.set(ADDRESS, OBJECT_NAME, arena.allocateFrom(name));
         kernelTypes.ifPresent(path -> options.set(ADDRESS, BTF_PATH, arena.allocateFrom(path)));
         options.set(ADDRESS, LOG_BUFFER, log);
         options.set(JAVA_LONG, LOG_SIZE, LOG_BYTES);
         MemorySegment bytes = arena.allocate(elf.length, 8);
-        MemorySegment.copy(elf, 0, bytes, java.lang.foreign.ValueLayout.JAVA_BYTE, 0, elf.length);
+        MemorySegment.copy(elf, 0, bytes, JAVA_BYTE, 0, elf.length);
         this.object =
                 (MemorySegment) OPEN.checkErrno("opening the BPF object " + name, bytes, (long) elf.length, options);
     }
@@ -99,16 +96,17 @@ public final class BpfObject implements AutoCloseable {
 
     /** Finds a map by name, to configure it before {@link #load} or to get its descriptor afterwards. */
     public ObjectMap map(String mapName) {
-        MemorySegment map = (MemorySegment)
-                FIND_MAP.checkErrno("finding map " + mapName + " in " + name, object, arena.allocateFrom(mapName));
-        return new ObjectMap(mapName, map);
+        return new ObjectMap(mapName, find(FIND_MAP, "map", mapName));
     }
 
     /** Finds a program by name, to configure it before {@link #load} or to get its descriptor afterwards. */
     public ObjectProgram program(String programName) {
-        MemorySegment program = (MemorySegment) FIND_PROGRAM.checkErrno(
-                "finding program " + programName + " in " + name, object, arena.allocateFrom(programName));
-        return new ObjectProgram(programName, program);
+        return new ObjectProgram(programName, find(FIND_PROGRAM, "program", programName));
+    }
+
+    private MemorySegment find(NativeFunction function, String kind, String member) {
+        String operation = "finding " + kind + " " + member + " in " + name;
+        return (MemorySegment) function.checkErrno(operation, object, arena.allocateFrom(member));
     }
 
     /**
@@ -129,8 +127,7 @@ public final class BpfObject implements AutoCloseable {
     /** Closes the object. Maps and programs that are pinned, attached or have another descriptor continue to exist. */
     @Override
     public void close() {
-        if (open) {
-            open = false;
+        if (arena.scope().isAlive()) {
             CLOSE.run(object);
             arena.close();
         }

@@ -48,11 +48,7 @@ public final class BpfProgram implements AutoCloseable {
         programArray.put(index, BpfMap.word(descriptor()));
     }
 
-    /**
-     * Runs this TC program once with BPF_PROG_TEST_RUN on a dummy packet, and returns the program's return value.
-     *
-     * @throws io.weir.linux.KernelException if the kernel cannot run the program
-     */
+    /** Runs this TC program once with BPF_PROG_TEST_RUN on a dummy packet, and returns the program's return value. */
     public int run() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);

@@ -40,9 +40,6 @@ public final class Btf {
 
     /** A C struct, with its size in bytes. */
     public record Struct(String name, int size, List<Field> fields) {
-        public Struct {
-            fields = List.copyOf(fields);
-        }
 
         public Optional<Field> field(String fieldName) {
             return fields.stream()
@@ -63,13 +60,8 @@ public final class Btf {
     public record Field(String name, int offset, int size, int count, boolean bigEndian, Optional<String> struct) {}
 
     /**
-     * A BPF map, as declared in the object file.
-     *
-     * @param type BPF_MAP_TYPE_*
-     * @param key the name of the key's type, if that is a struct
-     * @param keySize the key's size in bytes; 0 if there is no key
-     * @param value the name of the value's type, if that is a struct
-     * @param valueSize the value's size in bytes; 0 if there is no value
+     * A BPF map, as declared in the object file. {@code type} is a BPF_MAP_TYPE_* constant. {@code key} and {@code
+     * value} are struct names, and empty for other types. Sizes are in bytes, and 0 if there is no key or value.
      */
     public record MapDeclaration(
             String name,

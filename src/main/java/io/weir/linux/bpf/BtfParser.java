@@ -1,5 +1,6 @@
 package io.weir.linux.bpf;
 
+import io.weir.linux.bpf.BtfType.Member;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -79,8 +80,13 @@ final class BtfParser {
         int count = info & 0xffff;
         boolean bitFields = info < 0;
         return switch (kind) {
-            case BtfType.STRUCT, BtfType.UNION, BtfType.SECTION, BtfType.ENUM, BtfType.ENUM64 ->
-                new BtfType(kind, name, sizeOrType, 0, 0, members(kind, count, bitFields));
+            case BtfType.STRUCT, BtfType.UNION, BtfType.SECTION, BtfType.ENUM, BtfType.ENUM64 -> {
+                List<Member> members = new ArrayList<>(count);
+                for (int i = 0; i < count; i++) {
+                    members.add(member(kind, bitFields));
+                }
+                yield new BtfType(kind, name, sizeOrType, 0, 0, members);
+            }
             case BtfType.ARRAY -> {
                 int element = bytes.getInt();
                 bytes.getInt();
@@ -88,7 +94,7 @@ final class BtfParser {
             }
             case BtfType.FUNCTION_PROTOTYPE -> {
                 bytes.position(bytes.position() + 8 * count);
-                yield new BtfType(kind, name, 0, sizeOrType, 0, List.of());
+                yield plain(kind, name, sizeOrType);
             }
             case BtfType.INT, BtfType.VARIABLE, BtfType.DECLARATION_TAG -> {
                 bytes.getInt();
@@ -103,32 +109,17 @@ final class BtfParser {
         return new BtfType(kind, name, sized ? sizeOrType : 0, sized ? 0 : sizeOrType, 0, List.of());
     }
 
-    private List<BtfType.Member> members(int kind, int count, boolean bitFields) {
-        List<BtfType.Member> members = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            members.add(
-                    switch (kind) {
-                        case BtfType.ENUM -> new BtfType.Member(name(bytes.getInt()), 0, bytes.getInt());
-                        case BtfType.ENUM64 ->
-                            new BtfType.Member(
-                                    name(bytes.getInt()),
-                                    0,
-                                    bytes.getInt() & 0xffffffffL | (long) bytes.getInt() << 32);
-                        case BtfType.SECTION -> {
-                            int type = bytes.getInt();
-                            bytes.getInt();
-                            bytes.getInt();
-                            yield new BtfType.Member("", type, 0);
-                        }
-                        default -> {
-                            String name = name(bytes.getInt());
-                            int type = bytes.getInt();
-                            int offset = bytes.getInt();
-                            yield new BtfType.Member(name, type, bitFields ? offset & 0xffffff : offset);
-                        }
-                    });
-        }
-        return members;
+    /** Reads a struct btf_enum, btf_enum64, btf_var_secinfo or btf_member, depending on the enclosing type. */
+    private Member member(int kind, boolean bitFields) {
+        int first = bytes.getInt();
+        int second = bytes.getInt();
+        int third = kind == BtfType.ENUM ? 0 : bytes.getInt();
+        return switch (kind) {
+            case BtfType.ENUM -> new Member(name(first), 0, second);
+            case BtfType.ENUM64 -> new Member(name(first), 0, second & 0xffffffffL | (long) third << 32);
+            case BtfType.SECTION -> new Member("", first, 0);
+            default -> new Member(name(first), second, bitFields ? third & 0xffffff : third);
+        };
     }
 
     private String name(int offset) {

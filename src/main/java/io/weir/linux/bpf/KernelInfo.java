@@ -1,7 +1,9 @@
 package io.weir.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.NativeFunction;
 import io.weir.linux.bpf.BpfProgram.ProgramInfo;
@@ -25,57 +27,54 @@ final class KernelInfo {
     private KernelInfo() {}
 
     static MapInfo map(int descriptor) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment info = get("reading a map's properties", descriptor, MAP_BYTES, arena);
-            return new MapInfo(
-                    info.get(JAVA_INT, 0),
-                    info.get(JAVA_INT, 4),
-                    info.get(JAVA_INT, 8),
-                    info.get(JAVA_INT, 12),
-                    info.get(JAVA_INT, 16),
-                    info.get(JAVA_INT, 20),
-                    name(info, 24),
-                    info.get(JAVA_INT, 64),
-                    info.get(JAVA_INT, 68),
-                    info.get(JAVA_INT, 72));
-        }
+        MemorySegment info = get("reading a map's properties", descriptor, MAP_BYTES);
+        return new MapInfo(
+                info.get(JAVA_INT, 0),
+                info.get(JAVA_INT, 4),
+                info.get(JAVA_INT, 8),
+                info.get(JAVA_INT, 12),
+                info.get(JAVA_INT, 16),
+                info.get(JAVA_INT, 20),
+                name(info, 24),
+                info.get(JAVA_INT, 64),
+                info.get(JAVA_INT, 68),
+                info.get(JAVA_INT, 72));
     }
 
     static ProgramInfo program(int descriptor) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment info = get("reading a program's properties", descriptor, PROGRAM_BYTES, arena);
-            return new ProgramInfo(info.get(JAVA_INT, 4), name(info, 64));
-        }
+        MemorySegment info = get("reading a program's properties", descriptor, PROGRAM_BYTES);
+        return new ProgramInfo(info.get(JAVA_INT, 4), name(info, 64));
     }
 
     static LinkInfo link(int descriptor) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment info = get("reading a link's properties", descriptor, LINK_BYTES, arena);
-            return new LinkInfo(
-                    info.get(JAVA_INT, 0),
-                    info.get(JAVA_INT, 4),
-                    info.get(JAVA_INT, 8),
-                    info.get(JAVA_INT, 16),
-                    info.get(JAVA_INT, 20));
-        }
+        MemorySegment info = get("reading a link's properties", descriptor, LINK_BYTES);
+        return new LinkInfo(
+                info.get(JAVA_INT, 0),
+                info.get(JAVA_INT, 4),
+                info.get(JAVA_INT, 8),
+                info.get(JAVA_INT, 16),
+                info.get(JAVA_INT, 20));
     }
 
     /** Returns the raw data of a BTF object in the kernel. */
     static byte[] btf(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
-            int size =
-                    get("reading the size of BTF data", descriptor, 32, arena).get(JAVA_INT, 8);
+            int size = get("reading the size of BTF data", descriptor, 32).get(JAVA_INT, 8);
             MemorySegment types = arena.allocate(size, 8);
             MemorySegment info = arena.allocate(32, 8);
             info.set(ADDRESS, 0, types);
             info.set(JAVA_INT, 8, size);
             get("reading BTF data", descriptor, info, arena);
-            return types.toArray(java.lang.foreign.ValueLayout.JAVA_BYTE);
+            return types.toArray(JAVA_BYTE);
         }
     }
 
-    static MemorySegment get(String operation, int descriptor, int bytes, Arena arena) {
-        return get(operation, descriptor, arena.allocate(bytes, 8), arena);
+    /** Returns a heap copy of an object's info struct, whose size must be a multiple of 8 bytes. */
+    static MemorySegment get(String operation, int descriptor, int bytes) {
+        try (Arena arena = Arena.ofConfined()) {
+            return MemorySegment.ofArray(
+                    get(operation, descriptor, arena.allocate(bytes, 8), arena).toArray(JAVA_LONG));
+        }
     }
 
     static MemorySegment get(String operation, int descriptor, MemorySegment info, Arena arena) {

@@ -37,10 +37,7 @@ public final class KernelProbes {
 
     private KernelProbes() {}
 
-    /**
-     * Returns the probes, or empty if this thread may not load programs. Without that permission, the probes would give
-     * wrong answers.
-     */
+    /** Returns the probes, or empty if this thread may not load programs and so would get wrong answers. */
     public static Optional<KernelProbes> ifPermitted() {
         int result = load(CLEAR_R0, EXIT);
         if (result >= 0) {
@@ -48,9 +45,8 @@ public final class KernelProbes {
         }
         // Two errors show a missing feature, not a missing permission: EINVAL (the kernel has no TC programs) and
         // ENOSYS (it has no BPF). After any other error, the probes cannot be trusted.
-        return result >= 0 || result == -Errno.EINVAL || result == -Errno.ENOSYS
-                ? Optional.of(new KernelProbes())
-                : Optional.empty();
+        boolean isPermitted = result >= 0 || result == -Errno.EINVAL || result == -Errno.ENOSYS;
+        return isPermitted ? Optional.of(new KernelProbes()) : Optional.empty();
     }
 
     /** Whether the kernel accepts TC programs and compiles them with its JIT. */
@@ -79,24 +75,19 @@ public final class KernelProbes {
         if (descriptor < 0) {
             return false;
         }
-        try (BpfProgram program = new BpfProgram(descriptor);
-                Arena arena = Arena.ofConfined()) {
-            return KernelInfo.get("reading a program's size", program.descriptor(), KernelInfo.PROGRAM_BYTES, arena)
-                            .get(JAVA_INT, JITED_BYTES)
-                    > 0;
+        try (BpfProgram _ = new BpfProgram(descriptor)) {
+            MemorySegment info = KernelInfo.get("reading a program's size", descriptor, KernelInfo.PROGRAM_BYTES);
+            return info.get(JAVA_INT, JITED_BYTES) > 0;
         }
     }
 
     /** Returns the loaded program's descriptor, or -errno. */
     private static int load(long... instructions) {
         try (Arena arena = Arena.ofConfined()) {
-            return LOAD.call(
-                    TC_PROGRAM,
-                    MemorySegment.NULL,
-                    arena.allocateFrom("GPL"),
-                    arena.allocateFrom(JAVA_LONG, instructions),
-                    (long) instructions.length,
-                    MemorySegment.NULL);
+            MemorySegment license = arena.allocateFrom("GPL");
+            MemorySegment code = arena.allocateFrom(JAVA_LONG, instructions);
+            long length = instructions.length;
+            return LOAD.call(TC_PROGRAM, MemorySegment.NULL, license, code, length, MemorySegment.NULL);
         }
     }
 

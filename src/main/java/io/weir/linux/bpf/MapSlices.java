@@ -25,17 +25,10 @@ public final class MapSlices implements AutoCloseable {
     private final MemorySegment cursor;
     private MemorySegment from = MemorySegment.NULL;
     private final MemorySegment count = arena.allocate(JAVA_INT);
-    private Batch batch;
+    private int capacity;
+    private MemorySegment keys;
+    private MemorySegment values;
     private boolean finished;
-
-    private record Batch(int entries, MemorySegment keys, MemorySegment values) {
-        Batch(BpfMap map, int entries, Arena arena) {
-            this(
-                    entries,
-                    arena.allocate((long) entries * map.keySize(), 8),
-                    arena.allocate((long) entries * map.valueSize(), 8));
-        }
-    }
 
     /** The first batch holds up to {@code firstEntries} entries, and each later batch up to {@code maxEntries}. */
     MapSlices(BpfMap map, int firstEntries, int maxEntries) {
@@ -43,11 +36,18 @@ public final class MapSlices implements AutoCloseable {
         this.maxEntries = Math.clamp(map.info().maxEntries(), 1, maxEntries);
         // The kernel keeps its position in the cursor: a bucket number for a hash map, or a key for an LPM trie.
         this.cursor = arena.allocate(Math.max(8, map.keySize()), 8);
-        this.batch = new Batch(map, Math.min(firstEntries, this.maxEntries), arena);
+        allocate(Math.min(firstEntries, this.maxEntries));
     }
 
     public boolean hasNext() {
         return !finished;
+    }
+
+    /** Visits all remaining entries, until the visitor returns false. */
+    public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
+        while (!finished) {
+            next(visitor);
+        }
     }
 
     /**
@@ -58,13 +58,13 @@ public final class MapSlices implements AutoCloseable {
      *     batches
      */
     public void next(BiPredicate<MemorySegment, MemorySegment> visitor) {
-        if (from.equals(cursor) && batch.entries < maxEntries) {
-            batch = new Batch(map, maxEntries, arena);
+        if (from.equals(cursor) && capacity < maxEntries) {
+            allocate(maxEntries);
         }
         int result = read();
         while (result == -Errno.ENOSPC) {
             // A single hash bucket has more entries than the buffer holds, so retry with a larger buffer.
-            batch = new Batch(map, batch.entries * 2, arena);
+            allocate(capacity * 2);
             result = read();
         }
         finished = result == -Errno.ENOENT;
@@ -74,7 +74,7 @@ public final class MapSlices implements AutoCloseable {
         from = cursor;
         int entries = count.get(JAVA_INT, 0);
         for (int i = 0; i < entries; i++) {
-            if (!visitor.test(slice(batch.keys, i, map.keySize()), slice(batch.values, i, map.valueSize()))) {
+            if (!visitor.test(slice(keys, i, map.keySize()), slice(values, i, map.valueSize()))) {
                 finished = true;
                 return;
             }
@@ -82,8 +82,14 @@ public final class MapSlices implements AutoCloseable {
     }
 
     private int read() {
-        count.set(JAVA_INT, 0, batch.entries);
-        return LOOKUP.call(map.descriptor(), from, cursor, batch.keys, batch.values, count, MemorySegment.NULL);
+        count.set(JAVA_INT, 0, capacity);
+        return LOOKUP.call(map.descriptor(), from, cursor, keys, values, count, MemorySegment.NULL);
+    }
+
+    private void allocate(int entries) {
+        capacity = entries;
+        keys = arena.allocate((long) entries * map.keySize(), 8);
+        values = arena.allocate((long) entries * map.valueSize(), 8);
     }
 
     static boolean isUnsupported(int result) {

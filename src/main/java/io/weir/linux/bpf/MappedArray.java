@@ -25,11 +25,10 @@ public final class MappedArray implements AutoCloseable {
     private final int entries;
 
     MappedArray(BpfMap map) {
-        MapInfo info = map.info();
-        this.stride = (info.valueSize() + 7) / 8 * 8;
-        this.entries = info.maxEntries();
+        this.stride = map.cpuStride();
+        this.entries = map.info().maxEntries();
         long page = Libc.pageSize();
-        long bytes = ((long) stride * entries + page - 1) / page * page;
+        long bytes = Math.ceilDiv((long) stride * entries, page) * page;
         this.memory = Libc.map(
                 "mapping " + map + " into memory", map.descriptor(), 0, bytes, Libc.PROT_READ | Libc.PROT_WRITE, arena);
     }

@@ -40,10 +40,8 @@ public final class RingBuffer implements AutoCloseable {
     }
 
     /**
-     * Passes the available records to the consumer, at most {@code limit} of them.
-     *
-     * @param record gets the memory of each record, which is only valid during the call
-     * @return the number of records
+     * Passes up to {@code limit} available records to the callback, and returns their number. A record's memory is
+     * valid only during the call.
      */
     public int consume(Consumer<MemorySegment> record, int limit) {
         long position = (long) POSITION.getAcquire(consumer, 0L);

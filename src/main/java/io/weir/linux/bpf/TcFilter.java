@@ -38,7 +38,11 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     private static final int HANDLE = 20;
     private static final int PRIORITY = 24;
     private static final int REPLACE = 1;
-    private static final int BOTH = 3;
+
+    // enum bpf_tc_attach_point
+    private static final int INGRESS = 1;
+    private static final int EGRESS = 2;
+    private static final int BOTH = INGRESS | EGRESS;
 
     /** The size of struct tcmsg. The upper 16 bits of its last field, tcm_info, are the filter's priority. */
     private static final int TC_MESSAGE = 20;
@@ -139,7 +143,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     }
 
     private MemorySegment hook(Arena arena) {
-        return hook(arena, interfaceIndex, direction.attachPoint());
+        return hook(arena, interfaceIndex, direction == TcDirection.INGRESS ? INGRESS : EGRESS);
     }
 
     private static MemorySegment hook(Arena arena, int interfaceIndex, int point) {

@@ -27,18 +27,12 @@ public final class Xdp {
 
     /** Where the program runs: in the network driver, or later in the kernel's generic receive path. */
     public enum Mode {
-        NATIVE(4),
-        GENERIC(2);
+        NATIVE,
+        GENERIC;
 
-        private final int flag;
-
-        Mode(int flag) {
-            this.flag = flag;
-        }
-
-        /** Returns the XDP_FLAGS_* constant for this mode (linux/if_link.h). */
+        /** Returns XDP_FLAGS_DRV_MODE or XDP_FLAGS_SKB_MODE (linux/if_link.h). */
         int flag() {
-            return flag;
+            return this == NATIVE ? 4 : 2;
         }
 
         public String text() {
@@ -57,14 +51,14 @@ public final class Xdp {
             int mode = options.get(JAVA_BYTE, ATTACH_MODE);
             return switch (mode) {
                 case 0 -> Optional.empty();
-                case 2 -> Optional.of(new Attached(first(options, GENERIC_PROGRAM_ID), Mode.GENERIC));
-                case 3 -> Optional.of(new Attached(first(options, HARDWARE_PROGRAM_ID), Mode.NATIVE));
-                default -> Optional.of(new Attached(first(options, DRIVER_PROGRAM_ID), Mode.NATIVE));
+                case 2 -> Optional.of(new Attached(programId(options, GENERIC_PROGRAM_ID), Mode.GENERIC));
+                case 3 -> Optional.of(new Attached(programId(options, HARDWARE_PROGRAM_ID), Mode.NATIVE));
+                default -> Optional.of(new Attached(programId(options, DRIVER_PROGRAM_ID), Mode.NATIVE));
             };
         }
     }
 
-    private static int first(MemorySegment options, int offset) {
+    private static int programId(MemorySegment options, int offset) {
         int specific = options.get(JAVA_INT, offset);
         return specific != 0 ? specific : options.get(JAVA_INT, PROGRAM_ID);
     }

@@ -23,7 +23,7 @@ public final class MapIds {
     public static int[] usedBy(BpfProgram program) {
         int descriptor = program.descriptor();
         try (Arena arena = Arena.ofConfined()) {
-            int count = KernelInfo.get("reading a program's properties", descriptor, KernelInfo.PROGRAM_BYTES, arena)
+            int count = KernelInfo.get("reading a program's properties", descriptor, KernelInfo.PROGRAM_BYTES)
                     .get(JAVA_INT, 52);
             MemorySegment ids = arena.allocate(JAVA_INT, Math.max(1, count));
             MemorySegment info = arena.allocate(KernelInfo.PROGRAM_BYTES, 8);
